@@ -77,8 +77,8 @@ json step_json(const StepInfo& step) {
         {"recorded_at", time_text(step.recorded_at)}};
     if (step.value) object["value"] = value_text(*step.value);
     if (step.value_truncated) object["value_truncated"] = true;
-    if (step.use > 1) object["use"] = step.use;
-    if (step.handled) object["handled"] = true;
+    if (step.failed_attempts > 0) object["failed_attempts"] = step.failed_attempts;
+    if (step.permanent) object["permanent"] = true;
     if (step.deadline) object["deadline"] = time_text(*step.deadline);
     return object;
 }

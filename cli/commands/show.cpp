@@ -125,9 +125,9 @@ void show_workflow(const JobWorkflow& workflow, Timestamp now) {
     if (workflow.more_steps) steps.emplace_back("...", "earlier steps are left out");
     for (const auto& step : workflow.steps) {
         constexpr std::size_t max_preview_bytes = 200;
-        auto text = fmt::format(
-            "{}{}: {}{}", on_one_line(step.name), step.use > 1 ? fmt::format("#{}", step.use) : "",
-            step.state, step.handled ? ", and the job went on" : "");
+        auto text = fmt::format("{}: {}", on_one_line(step.name), step.state);
+        if (step.failed_attempts > 0)
+            text += fmt::format(", failed attempts: {}", step.failed_attempts);
         if (step.state == "pending") text += until(step.deadline);
         if (step.value) text += "\n" + shortened(value_text(*step.value), max_preview_bytes);
         steps.emplace_back(step.type, text);

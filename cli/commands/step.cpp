@@ -1,13 +1,12 @@
 // rowq step and rowq job: what the script of a running job asks of its worker.
 #include "commands/commands.hpp"
 #include "exec/call_channel.hpp"
-#include "exec/script_branch.hpp"
 #include "foundation/platform/system.hpp"
+#include "foundation/platform/threads.hpp"
 #include "parsing.hpp"
 #include "result_output.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <spawn.h>
 #include <sys/wait.h>
 
@@ -17,7 +16,9 @@
 #include <csignal>
 #include <cstdint>
 #include <cstdlib>
+#include <iostream>
 #include <memory>
+#include <mutex>
 #include <system_error>
 
 namespace rowq::cli {
@@ -35,8 +36,16 @@ int spawn_step_command(Words words, platform::Descriptor output, pid_t& process)
     posix_spawn_file_actions_t files;
     posix_spawn_file_actions_init(&files);
     posix_spawn_file_actions_adddup2(&files, output.get(), STDOUT_FILENO);
+    // The calling thread blocks signals, which the command must not inherit.
+    posix_spawnattr_t attributes;
+    posix_spawnattr_init(&attributes);
+    sigset_t none;
+    sigemptyset(&none);
+    posix_spawnattr_setsigmask(&attributes, &none);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
     const int error = posix_spawnp(
-        &process, arguments[0], &files, nullptr, arguments.data(), platform::environment());
+        &process, arguments[0], &files, &attributes, arguments.data(), platform::environment());
+    posix_spawnattr_destroy(&attributes);
     posix_spawn_file_actions_destroy(&files);
     return error;
 }
@@ -65,36 +74,35 @@ CommandOutput run_step_command(const Words& words) {
     return output;
 }
 
-// `step_command` runs if the worker asks for the step's value.
-CommandOutput ask_worker(Words call, const Words& step_command = {}) {
+// `commands` are those of the call's steps. Each runs if the worker asks for it, on a thread of its own.
+CommandOutput ask_worker(Words call, const std::vector<Words>& commands = {}) {
     const char* const name = std::getenv(worker_socket_variable);
     const char* const secret = std::getenv(job_secret_variable);
-    const char* const step = std::getenv(step_variable);
-    const std::string enclosing_step = step != nullptr ? step : "";
     if (name == nullptr || secret == nullptr)
         throw UsageError(fmt::format(
             R"(this works only in a command that "rowq work" runs for a job, and needs its {} and {})",
             worker_socket_variable, job_secret_variable));
     const auto channel = CallChannel::connect_to(name);
-    if (!step_command.empty()) setenv(step_variable, call.at(1).c_str(), 1);
-    const auto branch = branch_of_this_process();
-    // Only `wait -n` has a use for that, and rowq could not replay which process has ended first.
-    const auto& verb = call.front();
-    if (branch == getpid() &&
-        (verb == "wait-for-event" || verb == "wait-for-signal" || verb == "wait-for-any"))
-        call = {
-            "mistake",
-            "a wait cannot run alone in the background: use \"rowq job wait-for-any\" for the first of several, "
-            "or wait for one after the other"};
-    call.insert(call.begin(), {secret, enclosing_step, std::to_string(branch)});
+    call.insert(call.begin(), secret);
     channel.send(call);
+    std::mutex sending;
+    const auto attempt = [&](const std::string& index) {
+        try {
+            auto output = run_step_command(commands.at(std::stoul(index)));
+            const std::lock_guard lock(sending);
+            static_cast<void>(CommandOutput{.err = output.err}.print());
+            channel.send({index, std::to_string(output.status), std::move(output.out)});
+        } catch (const std::exception& error) {
+            static_cast<void>(
+                CommandOutput{.err = fmt::format("rowq: {}\n", error.what())}.print());
+            channel.interrupt(); // abandons the call
+        }
+    };
+    std::vector<std::jthread> attempts;
     auto reply = channel.receive(SIZE_MAX);
-    while (reply.empty() && !step_command.empty()) {
-        auto output = run_step_command(step_command);
-        static_cast<void>(CommandOutput{.err = output.err}.print());
-        channel.send({std::to_string(output.status), std::move(output.out)});
-        reply = channel.receive(SIZE_MAX);
-    }
+    for (; reply.size() == 1; reply = channel.receive(SIZE_MAX))
+        attempts.push_back(
+            platform::start_thread("rowq-step", [&, index = reply[0]] { attempt(index); }));
     return {std::stoi(reply.at(0)), std::move(reply.at(1)), std::move(reply.at(2))};
 }
 
@@ -115,13 +123,31 @@ double parse_progress(std::string_view text) {
 
 // The worker checks these, because a script would take a usage error for the failure of its step.
 struct StepCommand {
-    std::string name, max_attempts = "1", backoff = "1s..1h";
-    std::optional<std::string> arguments;
+    std::string name, key, max_attempts, backoff, concurrency = "8";
+    bool each = false;
     Words words;
 };
 
+CommandOutput run_steps(StepCommand given, bool as_json) {
+    auto& words = given.words;
+    if (!words.empty() && words.front() == "--") words.erase(words.begin());
+    if (words.empty() || words.front().starts_with("--"))
+        return ask_worker({"mistake", "write a step as: rowq step [OPTIONS] NAME -- COMMAND"});
+    Words call{given.each ? "each" : "step", given.name,    given.key,
+               given.max_attempts,           given.backoff, given.concurrency,
+               as_json ? "json" : ""};
+    if (!given.each) return ask_worker(call, {words});
+    std::vector<Words> commands;
+    for (std::string item; std::getline(std::cin, item);) {
+        if (item.empty()) continue;
+        call.push_back(item);
+        commands.emplace_back(words).push_back(item);
+    }
+    return ask_worker(call, commands);
+}
+
 struct JobCall {
-    std::string name, duration, fraction, message;
+    std::string name, key, duration, fraction, message;
     std::string timeout = "never";
     Words ids, events, signals;
     bool raw = false;
@@ -178,6 +204,23 @@ void add_job_waits(
     group->callback([call] { exit_with(ask_worker({"wait-for-job-group", call->name})); });
 }
 
+void add_job_changes(CLI::App& job, const std::shared_ptr<JobCall>& call) {
+    auto* added = job.add_subcommand("added", "Declare a step or a wait that a deploy has added");
+    added->footer("Exits with 1 if the job has already gone past this place without it.\n"
+                  "Example:\n  if rowq job added check; then rowq step check -- ./check; fi");
+    auto* removed =
+        job.add_subcommand("removed", "Declare a step or a wait that a deploy has removed");
+    removed->footer("Prints \"done\" if the job had finished it with success.\n"
+                    "Example:\n  rowq job removed send-fax >/dev/null");
+    for (auto* command : {added, removed}) {
+        command->add_option("NAME", call->name, "Its name")->required();
+        command->add_option("--key", call->key, "Its key, if it has one");
+        command->callback([call, command] {
+            exit_with(ask_worker({command->get_name(), call->name, call->key}));
+        });
+    }
+}
+
 void add_job_results(
     CLI::App& job, const std::shared_ptr<JobCall>& call, const GlobalOptions& globals) {
     auto* await =
@@ -201,41 +244,31 @@ void add_job_results(
 
 } // namespace
 
-void add_step(CLI::App& app, const GlobalOptions& /*globals*/) {
-    auto* step = app.add_subcommand(
-        "step", "Run a command unless it has succeeded before; prints its output");
+void add_step(CLI::App& app, const GlobalOptions& globals) {
+    auto* step =
+        app.add_subcommand("step", "Run a command unless it has ended before; prints its output");
     step->footer(
-        "The command's standard output is stored, and printed again when the job is retried or resumes.\n"
-        "If the command fails, rowq exits with its status. The job's retry runs it again, unless the script\n"
-        "has gone on to another step or wait. Put the options before NAME.\n"
+        "The command's standard output is stored, and printed again when the job is replayed. If the command\n"
+        "fails and has attempts left, the script is killed, and later runs again from its start. After the last\n"
+        "attempt, rowq exits with 65. Put the options before NAME.\n"
         "Example:\n  receipt=$(rowq step charge -- ./charge-card \"$order\")");
     const auto given = std::make_shared<StepCommand>();
+    step->add_option("--key", given->key, "Tells apart the uses of a name, such as a loop's item");
     step->add_option(
         "--max-attempts", given->max_attempts,
-        "Tries before the script sees a failure; status 65 ends them. Default: 1");
+        "Tries before the script sees a failure; status 65 ends them. Default: the job's");
     step->add_option(
         "--backoff", given->backoff,
-        "The first and the longest delay between tries. Default: 1s..1h");
-    step->add_option(
-        "--arguments", given->arguments,
-        "What must be the same when the step is replayed. Default: the command's arguments");
+        "The first and the longest delay between tries, such as 1s..1h. Default: the job's");
+    auto* each = step->add_flag(
+        "--each", given->each,
+        "Run one step for each line of standard input, which is its last argument");
+    step->add_option("--concurrency", given->concurrency, "How many run at once. Default: 8")
+        ->needs(each);
     step->add_option("NAME", given->name, "The step's name within its job")->required();
     step->add_option("COMMAND", given->words, "A program and its arguments, after --")->required();
     step->positionals_at_end(); // the program's options are never taken for those of rowq
-    step->callback([given] {
-        auto& words = given->words;
-        if (!words.empty() && words.front() == "--") words.erase(words.begin());
-        if (words.empty() || words.front().starts_with("--"))
-            exit_with(
-                ask_worker({"mistake", "write a step as: rowq step [OPTIONS] NAME -- COMMAND"}));
-        // The program is left out, because its path may change with each release.
-        const auto arguments =
-            fmt::format("[{}]", fmt::join(words.begin() + 1, words.end(), std::string(1, '\0')));
-        exit_with(ask_worker(
-            {"step", given->name, given->arguments.value_or(arguments), given->max_attempts,
-             given->backoff},
-            words));
-    });
+    step->callback([&globals, given] { exit_with(run_steps(*given, globals.json)); });
 }
 
 void add_job(CLI::App& app, const GlobalOptions& globals) {
@@ -249,6 +282,7 @@ void add_job(CLI::App& app, const GlobalOptions& globals) {
     const auto call = std::make_shared<JobCall>();
     add_job_waits(*job, call, globals);
     add_job_results(*job, call, globals);
+    add_job_changes(*job, call);
     auto* progress = job->add_subcommand("progress", "Report how far the job has got");
     progress->footer("Example:\n  rowq job progress 3/12 'resizing images'");
     progress->add_option("FRACTION", call->fraction, "Such as 0.25, 25% or 3/12")->required();

@@ -34,7 +34,6 @@ CallChannel::CallChannel(platform::Descriptor connected) : socket_(std::move(con
     const auto peer = platform::local_peer(socket_.get());
     if (!peer || peer->user != geteuid())
         throw std::runtime_error("this command must run as the same user as the job's worker");
-    peer_ = peer->process;
 }
 
 void CallChannel::send(const Message& message) const {

@@ -2,9 +2,9 @@
 //
 // The socket has a random name. Anyone may be able to reach it, so both ends check the other's user.
 //
-// A message is a list of byte strings. A call is the job's secret, the enclosing step or "", the number of its
-// branch, the call's name and its arguments. Its reply is an exit status, standard output and standard error.
-// For each attempt of a step, the worker first sends an empty list and receives an exit status and the output.
+// A message is a list of byte strings. A call is the job's secret, the call's name and its arguments. Its reply is
+// an exit status, standard output and standard error. Before that, the worker sends the index of each step that is
+// to be attempted, alone in its message, and receives that index, an exit status and the output.
 #pragma once
 
 #include "foundation/platform/descriptor.hpp"
@@ -16,7 +16,6 @@ namespace rowq::cli {
 
 inline constexpr const char* worker_socket_variable = "ROWQ_WORKER_SOCKET";
 inline constexpr const char* job_secret_variable = "ROWQ_JOB_SECRET";
-inline constexpr const char* step_variable = "ROWQ_STEP"; // set for the command of a step
 
 class CallChannel {
 public:
@@ -33,7 +32,6 @@ public:
     [[nodiscard]] Message receive(std::size_t max_bytes) const;
 
     [[nodiscard]] bool closed() const noexcept;
-    [[nodiscard]] pid_t peer() const noexcept { return peer_; }
     // Makes calls on other threads throw.
     void interrupt() const noexcept;
 
@@ -41,7 +39,6 @@ private:
     void read_exactly(void* data, std::size_t size) const;
 
     platform::Descriptor socket_;
-    pid_t peer_ = 0;
 };
 
 } // namespace rowq::cli

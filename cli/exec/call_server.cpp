@@ -1,7 +1,6 @@
 #include "exec/call_server.hpp"
 
 #include "duration.hpp"
-#include "exec/script_branch.hpp"
 #include "foundation/platform/system.hpp"
 #include "parsing.hpp"
 #include "result_output.hpp"
@@ -11,6 +10,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
 
 #include <array>
 #include <condition_variable>
@@ -26,16 +26,6 @@ namespace {
 constexpr std::size_t max_call_bytes = 16 * max_value_bytes; // more than a command line can hold
 
 CommandOutput job_is_gone() { return {1, "", "rowq: the job of this command is not running\n"}; }
-
-// False for Suspended, Interrupted and null.
-bool is_std_exception(const std::exception_ptr& thrown) try {
-    if (thrown) std::rethrow_exception(thrown);
-    return false;
-} catch (const std::exception&) {
-    return true;
-} catch (...) {
-    return false;
-}
 
 ResultFormat result_format_named(std::string_view name) {
     if (name == "json") return ResultFormat::json;
@@ -67,46 +57,97 @@ CommandOutput wait_for_any(
     return output;
 }
 
-StepOptions read_step_options(const CallChannel::Message& call) {
-    const auto& backoff = call.at(3);
-    const auto dots = backoff.find("..");
-    if (dots == std::string::npos)
-        throw std::runtime_error("--backoff: write the first and the longest delay, as in 1s..1h");
-    return {
-        parse_number<int>(call.at(2)).value_or(0),
-        parse_duration("--backoff", backoff.substr(0, dots)),
-        parse_duration("--backoff", backoff.substr(dots + 2)), call.at(1)};
+// The arguments of the calls "step" and "each". Only the second has items.
+struct StepArguments {
+    explicit StepArguments(const CallChannel::Message& call)
+        : name(call.at(0)), as_json(call.at(5) == "json"), items(call.begin() + 6, call.end()) {
+        options.key = call[1];
+        if (!call[2].empty()) options.max_attempts = parse_number<int>(call[2]).value_or(0);
+        options.concurrency = parse_number<std::size_t>(call[4]).value_or(0);
+        const auto& backoff = call[3];
+        if (backoff.empty()) return;
+        const auto dots = backoff.find("..");
+        if (dots == std::string::npos)
+            throw std::runtime_error(
+                "--backoff: write the first and the longest delay, as in 1s..1h");
+        options.backoff = parse_duration("--backoff", backoff.substr(0, dots));
+        options.max_backoff = parse_duration("--backoff", backoff.substr(dots + 2));
+    }
+
+    std::string name;
+    bool as_json;
+    std::vector<std::string> items;
+    StepOptions options;
+};
+
+// `report` has the step's index, its exit status and its output. The last two are the details of a failure.
+void store_attempt(const Workflow& workflow, const StepCall& steps, CallChannel::Message report) {
+    const auto index = parse_number<std::size_t>(report.at(0)).value();
+    const int status = parse_number<int>(report.at(1)).value();
+    // `rowq step` stops reading at the limit, so the full size of a longer value is unknown.
+    if (report.at(2).size() > max_value_bytes)
+        return workflow.halt(JobFailure(
+            "a step's output exceeds the limit of 1 MiB: print the location of large data instead",
+            dead_letter()));
+    if (status == 0) return steps.finish(index, std::move(report[2]));
+    constexpr std::size_t max_output_bytes = 10'000; // fits the details even if all are escaped
+    const nlohmann::json details{
+        {"status", status}, {"output", report[2].substr(0, max_output_bytes)}};
+    const StepFailed failure(StepFailed::Contents{
+        .message = "exit status " + report[1],
+        .details = details.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)});
+    steps.fail(index, failure, status == job_dead ? dead_letter() : retry());
 }
 
-// The type of a failure is its exit status. If the channel closes, the step is abandoned.
-CommandOutput carry_out_step(
-    const Workflow& workflow, const CallChannel::Message& call, const CallChannel& channel) try {
-    auto step = workflow.begin_step(call.at(0), read_step_options(call));
-    if (const auto& value = step.replayed()) return {0, *value};
-    for (;;) {
-        CallChannel::Message end;
+// A final failure has the status that makes a job dead, so a script with `set -e` ends as any handler would.
+CommandOutput output_of_steps(const StepArguments& given, const std::vector<StepResult>& results) {
+    CommandOutput all;
+    for (std::size_t i = 0; i < results.size(); ++i) {
+        int status = 0;
+        auto output = results[i].value;
+        if (const auto& failure = results[i].failure) {
+            const auto details = nlohmann::json::parse(failure->details(), nullptr, false);
+            status = details.is_object() ? details.value("status", 1) : 1;
+            if (details.is_object()) output = details.value("output", "");
+            all.status = job_dead;
+            all.err += printable(fmt::format(
+                           "rowq: step \"{}\" has failed for good: {}", failure->step(),
+                           failure->what())) +
+                       '\n';
+        }
+        all.out +=
+            !given.as_json
+                ? output
+                : fmt::format(
+                      "{{{},\"status\":{},{}}}\n",
+                      bytes_json_member("name", given.items.empty() ? given.name : given.items[i]),
+                      status, bytes_json_member("output", output));
+    }
+    return all;
+}
+
+// If the channel closes, the steps are abandoned.
+CommandOutput carry_out_steps(
+    const Workflow& workflow, bool is_parallel, const StepArguments& given,
+    const CallChannel& channel) {
+    auto steps = is_parallel ? workflow.begin_parallel(given.name, given.items, given.options)
+                             : workflow.begin_step(given.name, given.options);
+    for (std::size_t running = 0;; --running) {
+        CallChannel::Message report;
         try {
-            channel.send({});
-            end = channel.receive(max_call_bytes);
+            for (; running < given.options.concurrency; ++running) {
+                const auto index = steps.next();
+                if (!index) break;
+                channel.send({std::to_string(*index)});
+            }
+            if (running == 0) break;
+            report = channel.receive(max_call_bytes);
         } catch (const std::runtime_error&) {
             return job_is_gone();
         }
-        const int status = parse_number<int>(end.at(0)).value();
-        // `rowq step` stops reading at the limit, so the full size of a longer value is unknown.
-        if (end.at(1).size() > max_value_bytes)
-            throw JobFailure(
-                "a step's output exceeds the limit of 1 MiB: print the location of large data instead",
-                dead_letter(), "step " + call[0]);
-        if (status == 0) return {0, step.finish(std::move(end[1]))};
-        const JobFailure failure(
-            "exit status " + end[0], status == job_dead ? dead_letter() : retry());
-        if (!step.fail({failure, end[0], end[1]})) return {status, std::move(end[1])};
+        store_attempt(workflow, steps, std::move(report));
     }
-} catch (const StepFailed& replayed) {
-    constexpr int abandoned = 124; // the status of timeout(1), which is the likely cause
-    return {
-        parse_number<int>(replayed.type()).value_or(abandoned), replayed.data(),
-        replayed.details().empty() ? "" : fmt::format("rowq: {}\n", replayed.details())};
+    return output_of_steps(given, steps.end());
 }
 
 CommandOutput carry_out_wait(
@@ -166,14 +207,14 @@ public:
     // See Command::end_calls.
     bool end_calls() {
         const std::lock_guard lock(mutex_);
-        ending_.request_stop();
+        is_ending_ = true;
         return !calls_.empty();
     }
 
     // Returns the exception that killed the command, if any.
     std::exception_ptr close() {
         std::unique_lock lock(mutex_);
-        ending_.request_stop();
+        is_ending_ = true;
         for (const auto* channel : calls_) channel->interrupt();
         call_ended_.wait(lock, [&] { return calls_.empty(); });
         workflow_.reset();
@@ -184,39 +225,22 @@ private:
     // A script may have killed a step and gone on. The workflow must learn of the first before the second.
     bool begin_call(const CallChannel& channel) {
         std::unique_lock lock(mutex_);
-        call_ended_.wait(lock, [&] { return std::ranges::none_of(steps_, &CallChannel::closed); });
-        if (!ending_.stop_requested()) return calls_.insert(&channel).second;
-        if (thrown_) kill_after_steps(lock);
-        return false;
+        call_ended_.wait(lock, [&] { return std::ranges::none_of(calls_, &CallChannel::closed); });
+        return !is_ending_ && calls_.insert(&channel).second;
     }
 
     void end_call(const CallChannel& channel, const std::exception_ptr& thrown) {
-        std::unique_lock lock(mutex_);
+        const std::lock_guard lock(mutex_);
         calls_.erase(&channel);
-        steps_.erase(&channel);
         call_ended_.notify_all();
         if (!thrown) return;
-        if (ending_.request_stop()) thrown_ = thrown;
-        kill_after_steps(lock);
-    }
-
-    // Parallel steps may finish if the job will resume. After a mistake, they could be waiting for this call.
-    void kill_after_steps(std::unique_lock<std::mutex>& lock) {
-        if (!is_std_exception(thrown_)) call_ended_.wait(lock, [&] { return steps_.empty(); });
+        if (!std::exchange(is_ending_, true)) thrown_ = thrown;
         kill_switch.kill();
     }
 
     CommandOutput carry_out(CallChannel::Message call, const CallChannel& channel) {
-        const bool in_step = !call.at(1).empty();
-        const Branch branch{
-            .id = parse_number<std::uint64_t>(call.at(2)).value_or(0),
-            .stop = ending_.get_token(),
-            .others_are_busy = [this](std::size_t waits) {
-                const auto all = callers();
-                return all.size() > waits || script_is_busy(all);
-            }};
-        const auto name = call.at(3);
-        call.erase(call.begin(), call.begin() + 4);
+        const auto name = call.at(1);
+        call.erase(call.begin(), call.begin() + 2);
         if (name == "mistake") throw JobFailure(call.at(0), dead_letter());
         if (name == "progress") return report_progress(call.at(0), call.at(1));
         if (is_batch_)
@@ -224,20 +248,12 @@ private:
                 "with --batch, a command can use neither steps nor waits, and gets its parents "
                 "through --with-parents");
         if (name == "parents") return parents(result_format_named(call.at(0)));
-        if (in_step)
-            throw std::runtime_error("a step cannot contain a step or a wait: move it outside");
-        if (name != "step") return carry_out_wait(workflow().in_branch(branch), name, call);
-        std::unique_lock lock(mutex_);
-        steps_.insert(&channel);
-        lock.unlock();
-        return carry_out_step(workflow().in_branch(branch), call, channel);
-    }
-
-    std::set<pid_t> callers() {
-        const std::lock_guard lock(mutex_);
-        std::set<pid_t> processes;
-        for (const auto* channel : calls_) processes.insert(channel->peer());
-        return processes;
+        if (name == "added") return {workflow().added(call.at(0), call.at(1)) ? 0 : 1};
+        if (name == "removed")
+            return {0, workflow().removed(call.at(0), call.at(1)) ? "done\n" : ""};
+        if (name == "step" || name == "each")
+            return carry_out_steps(workflow(), name == "each", StepArguments(call), channel);
+        return carry_out_wait(workflow(), name, call);
     }
 
     Workflow workflow() {
@@ -265,10 +281,10 @@ private:
 
     const std::span<const Delivery> jobs_; // valid during a call
     const bool is_batch_;
-    std::stop_source ending_; // no further call is made, and waits give up
-    std::mutex mutex_;        // guards what follows
+    std::mutex mutex_; // guards what follows
     std::condition_variable call_ended_;
-    std::set<const CallChannel*> calls_, steps_; // in progress; the second is part of the first
+    bool is_ending_ = false;             // no further call is made
+    std::set<const CallChannel*> calls_; // in progress
     std::optional<Workflow> workflow_;
     std::exception_ptr thrown_;
 };
@@ -278,7 +294,6 @@ CallServer::Registration::Registration(
     : server_(server), caller_(std::make_shared<Caller>(jobs, is_batch)) {
     command.environment[worker_socket_variable] = server.listener_.name();
     command.environment[job_secret_variable] = secret_;
-    command.environment[step_variable].reset();
     command.kill_switch = &caller_->kill_switch;
     command.end_calls = std::bind_front(&Caller::end_calls, caller_);
     const std::lock_guard lock(server_.mutex_);

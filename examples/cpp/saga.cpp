@@ -13,7 +13,9 @@ std::map<std::string, std::string> calls; // by order
 // Stands in for other services. The order "no charge" is refused at the charge.
 void call(const std::string& action, const std::string& order) {
     calls[order] += action + ' ';
-    if (order == "no " + action) throw std::runtime_error(action + " has failed");
+    if (order != "no " + action) return;
+    if (action == "charge") throw rowq::StepFailed("declined", "the card has expired");
+    throw std::runtime_error(action + " has failed");
 }
 
 // begin: saga
@@ -31,7 +33,7 @@ void fulfil(const std::string& order, const rowq::Delivery& delivery) {
         for (; !undo.empty(); undo.pop_back())
             flow.step(undo.back(), [&] { call(undo.back(), order); });
         flow.sleep("before the apology", 1h); // the replay after it takes this path again
-        delivery.set_result(failure.what());
+        delivery.set_result(failure.code());
     }
 }
 // end: saga

@@ -5,6 +5,7 @@ set -euo pipefail
 cat >call <<'SH' # stands in for other services; the order "no charge" is refused at the charge
 #!/bin/sh
 printf '%s ' "$1" >>"$2.calls"
+[ "$2" != "no charge" ] || [ "$1" != charge ] || exit 65
 [ "$2" != "no $1" ]
 SH
 chmod +x call
@@ -31,7 +32,7 @@ SH
 
 rowq init --quiet
 printf '%s\n' fine 'no charge' 'no ship' | rowq push --quiet --lines
-rowq work --quiet --exec 'sh fulfil.sh' --workers 3 --poll-interval 50ms --max-attempts 1 --drain
+rowq work --quiet --exec 'sh fulfil.sh' --workers 3 --poll-interval 50ms --drain
 
 [ "$(cat fine.calls)" = 'reserve charge ship ' ]
 [ "$(cat 'no charge.calls')" = 'reserve charge release ' ]

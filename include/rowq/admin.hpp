@@ -268,9 +268,9 @@ public:
     /// @throws Error `not_found` if the job is not a member of this group.
     void remove_from_job_group(const std::string& name, const Id& member) const;
 
-    /// Redrives a dead or cancelled job, and makes it forget a step or a wait and all that began after its end.
+    /// Redrives a dead or cancelled job, and makes it forget a step or a wait and all that follow it.
     /// Those run again. Signals that the later waits have consumed are queued again.
-    /// @param step A StepInfo::name. If it repeats, it means the first use, and "NAME#3" the third.
+    /// @param step A StepInfo::name, or the name of a parallel call.
     /// @param dry_run Changes nothing.
     /// @returns The names of what is forgotten, oldest first.
     /// @throws Error `not_found` if there is no such job or step; `invalid_config` if the job cannot be redriven.

@@ -28,8 +28,8 @@ struct Event {
         settled, ///< the `outcome` of job `job_id` was committed
         renewed, ///< `count` leases were extended
         lost,    ///< job `job_id` lost its lease or lock before it was settled
-        /// The handler threw or max_attempts was exceeded. `text` gives the reason, and `outcome`
-        /// is applied next.
+        /// The handler or a step threw, or max_attempts was exceeded. `text` gives the reason, and `outcome`
+        /// is applied next. It is empty after a step's last attempt, because the handler goes on.
         failed,
         /// Job `job_id` cannot be decoded. `text` gives the reason, and `outcome` is applied next. If
         /// `job_id` is null, `count` rows have unreadable ids.

@@ -1,148 +1,229 @@
-// The options and exceptions of durable steps. <rowq/workflow.hpp> runs them.
+// The options, results and exceptions of durable steps. <rowq/workflow.hpp> runs them.
 #pragma once
 
+#include <rowq/codec.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/failure.hpp>
+#include <rowq/tx.hpp>
 
-#include <atomic>
 #include <chrono>
-#include <cstdint>
-#include <exception>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <stop_token>
+#include <stdexcept>
 #include <string>
-#include <typeinfo>
+#include <string_view>
+#include <type_traits>
+#include <vector>
 
 namespace rowq {
 
 namespace detail::workflow {
-class StepCall;
-}
 
-/// How Workflow::step() retries a step, and recognises it in a later run.
-struct StepOptions {
-    /// How often the step is tried before its handler sees the failure. These are not attempts of the job.
-    int max_attempts = 1;
-    /// The delay before the second attempt. It doubles each time, and jitter cuts it by up to half. Meanwhile the
-    /// job waits as in a sleep, and so holds no worker.
-    std::chrono::milliseconds backoff = std::chrono::seconds(1);
-    std::chrono::milliseconds max_backoff = std::chrono::hours(1); ///< where the doubling ends
-    /// What the step works on, such as the item of a loop. Its value is replayed only for the same arguments. If a
-    /// later run has others, the job dies. Only a hash is stored. Default: nothing is compared.
-    std::string arguments = {};
-    /// For language bindings: `arguments` is a guess, so compare it only if the step's name is used repeatedly.
-    bool arguments_are_inferred = false;
+class OpenSteps;
+
+// A step's function, with its value as bytes.
+using StepBody = std::function<std::string(Tx&)>;
+
+// The step's work is done, so this is no failure for which a handler may compensate.
+struct ROWQ_API UnencodableValue {
+    std::string reason;
 };
 
-/// Thrown by Workflow::step() in place of the exception of a step's last attempt.
-///
-/// A replay cannot rebuild an exception of any type. So every run gets this one, and takes the same `catch`. If it
-/// leaves the handler, Subscription::on_failure() sees the original exception where there is one.
-class ROWQ_API StepFailed : public JobFailure {
-public:
-    /// Describes a failure. A step may throw it itself, to pass `data` to its handler.
-    /// @param failure Its message is stored. An outcome other than a retry ends the step's attempts, and
-    ///   retry_after() replaces their backoff.
-    StepFailed(
-        const JobFailure& failure, std::string type, std::string data = {},
-        std::exception_ptr cause = {})
-        : JobFailure(failure),
-          parts_(std::make_shared<const Parts>(
-              Parts{std::move(type), std::move(data), std::move(cause)})) {}
+template <class F, class Argument>
+decltype(auto) call_step_function(F& function, [[maybe_unused]] Argument& argument) {
+    if constexpr (std::is_invocable_v<F&, Argument&>)
+        return function(argument);
+    else
+        return function();
+}
 
-    /// Whether the step threw exactly the type E. The answer is the same in every run.
-    template <class E>
-    [[nodiscard]] bool is() const noexcept {
-        return type() == typeid(E).name();
+template <class F, class Argument>
+using StepValue = decltype(call_step_function(std::declval<F&>(), std::declval<Argument&>()));
+
+template <class F, class Argument>
+std::string encoded_step_value(F& function, Argument& argument) {
+    if constexpr (std::is_void_v<StepValue<F, Argument>>) {
+        call_step_function(function, argument);
+        return {};
+    } else {
+        auto&& value = call_step_function(function, argument);
+        try {
+            return encoded_bytes(value);
+        } catch (const std::exception& error) {
+            throw UnencodableValue{error.what()};
+        }
     }
-    /// Names the type of the exception. Empty if that is unknown, or if the step was abandoned.
-    [[nodiscard]] const std::string& type() const noexcept { return parts_->type; }
-    /// Returns what was passed to the constructor; may be binary.
-    [[nodiscard]] const std::string& data() const noexcept { return parts_->data; }
-    /// Returns the original exception. Null in a replay, so use it only for logging.
-    [[nodiscard]] std::exception_ptr cause() const noexcept { return parts_->cause; }
+}
 
-    /// How many bytes of the message, of the type and of the data are stored.
+template <class Returned>
+auto decoded_step_value([[maybe_unused]] const std::string& stored) {
+    if constexpr (!std::is_void_v<Returned>)
+        return OwningType<Returned>(DefaultCodec<OwningType<Returned>>{}.decode(stored));
+}
+
+// Specialisations derive from StepConnection, are constructed from a T&, and have a member function
+// transaction(), whose result a step's function may take. See rowq/bridges/.
+template <class T>
+struct StepConnectionOf;
+
+} // namespace detail::workflow
+
+/// How a step is told apart from others, and how it is retried.
+struct StepOptions {
+    /// Tells apart the steps that share a name, such as the item of a loop. At most 200 bytes of UTF-8.
+    std::string key = {};
+    /// How often the step is tried before its handler sees the failure. These attempts are counted apart from
+    /// those of the job. Default: the job's max_attempts.
+    std::optional<int> max_attempts = {};
+    /// The delay before the second attempt. It doubles each time, and jitter cuts it by up to half. Meanwhile the
+    /// job holds no worker. Default: that of the job.
+    std::optional<std::chrono::milliseconds> backoff = {};
+    std::optional<std::chrono::milliseconds> max_backoff = {}; ///< where the doubling ends
+    std::size_t concurrency = 8; ///< how many steps of Workflow::parallel() run at once
+};
+
+/// The final failure of a step. It is stored before it is thrown, and has the same contents in every run.
+///
+/// If it leaves the handler, the job is dead. A step's function throws it to fail for good at once:
+/// `throw StepFailed("declined", "the card has expired", R"({"month": 3})")`.
+class ROWQ_API StepFailed : public std::runtime_error {
+public:
+    /// What is stored about a failure. The accessors describe the members.
+    struct Contents {
+        std::string code = "error";   ///< see code()
+        std::string message = {};     ///< see what()
+        std::string details = "null"; ///< see details()
+        std::string trace = {};       ///< see trace()
+        std::string step = {};        ///< see step(); rowq fills it in
+    };
+
+    /// Describes a failure. The job dies if `details` is not JSON, or is longer than max_bytes.
+    StepFailed(std::string code, std::string message, std::string details = "null")
+        : StepFailed(Contents{std::move(code), std::move(message), std::move(details)}) {}
+    /// Describes a failure with a trace.
+    explicit StepFailed(Contents contents)
+        : std::runtime_error(contents.message),
+          contents_(std::make_shared<const Contents>(std::move(contents))) {}
+
+    /// Returns the code that the step has chosen, or "error" if it has thrown another exception.
+    [[nodiscard]] const std::string& code() const noexcept { return contents_->code; }
+    /// Returns the JSON text that the step has chosen, or "null".
+    [[nodiscard]] const std::string& details() const noexcept { return contents_->details; }
+    /// Returns text for people that is recorded but not logged, such as a traceback. May be empty.
+    [[nodiscard]] const std::string& trace() const noexcept { return contents_->trace; }
+    /// Returns the step's name as in StepInfo::name.
+    [[nodiscard]] const std::string& step() const noexcept { return contents_->step; }
+
+    /// How many bytes are stored of each part. A longer code, message or trace is cut.
     static constexpr std::size_t max_bytes = 65'536;
 
 private:
-    struct Parts {
-        std::string type, data;
-        std::exception_ptr cause;
-    };
-    std::shared_ptr<const Parts> parts_; // shared, so that copying cannot throw
+    std::shared_ptr<const Contents> contents_; // shared, so that copying cannot throw
 };
 
-/// Thrown by a Workflow to leave the handler of a job that has to wait. It is no std::exception.
-/// Catching it is safe: the job waits, whatever outcome its delivery then gets.
+/// Thrown by a Workflow to leave the handler of a job that has to wait, also between the attempts of a step.
+/// It is no std::exception. Catching it is safe: the job waits, whatever outcome its delivery then gets.
 struct ROWQ_API Suspended {};
 
 /// Thrown by a Workflow instead of starting a step after a cancel, a timeout, a shutdown or a lost claim. It is
 /// no std::exception. Catching it is safe: the job does not end as done, and only a timeout uses an attempt.
 struct ROWQ_API Interrupted {};
 
-/// For language bindings: what has become of one step or wait. rowq writes it, and any thread may read it.
+/// One of the steps of Workflow::parallel().
+struct ParallelStep {
+    /// Names a function like that of Workflow::step(). The function is copied.
+    template <class F>
+    ParallelStep(std::string named, F function)
+        : name(std::move(named)), body([own = std::move(function)](Tx& tx) mutable {
+              return detail::workflow::encoded_step_value(own, tx);
+          }) {}
+
+    std::string name;                ///< distinct within its call
+    detail::workflow::StepBody body; ///< calls the function, and encodes its value
+};
+
+/// How one of the steps of Workflow::parallel() has ended.
+struct StepResult {
+    std::string value = {};                 ///< as stored; may be binary
+    std::optional<StepFailed> failure = {}; ///< set if the step has failed for good
+
+    /// Decodes the value with DefaultCodec<T>. A view is valid as long as this object.
+    /// @throws StepFailed if the step has failed; or what the codec throws.
+    template <class T = std::string>
+    T get() const {
+        if (failure) throw StepFailed(*failure);
+        return DefaultCodec<T>{}.decode(value);
+    }
+};
+
+/// Adapts a connection of your own to the broker's database, so that a step can commit on it.
+/// <rowq/bridges/pqxx.hpp> does that for libpqxx.
 ///
-/// The *answer* of a call is its value or its failure. Each answer has a *position*, a positive number that is
-/// higher than those of the job's earlier answers. A replay keeps it. A sleep is answered when it ends.
-struct CallProgress {
-    std::atomic<std::int64_t> position =
-        0;                                ///< set at the end of the call; 0 if nothing is recorded
-    std::atomic<bool> has_waited = false; ///< the call did not find its answer at once
-    /// The call has failed and the job has not gone on yet, so the job's retry would repeat the call.
-    std::atomic<bool> has_open_failure = false;
-};
-
-/// For language bindings: an answer that an earlier run of the job has stored.
-struct StoredAnswer {
-    std::int64_t position = 0; ///< see CallProgress
-    std::string name;          ///< of the step or wait
-};
-
-/// One of the parallel lines of work in a handler. Each thread that a handler starts is one, so only coroutines
-/// and language bindings need this type; see Workflow::in_branch().
-struct Branch {
-    static constexpr std::uint64_t main = 0; ///< the branch that starts and joins the others
-    std::uint64_t id = main;                 ///< unique within one run of the handler
-    bool is_in_catch = false; ///< it is handling an exception, which may be that of another branch
-    /// It may be reacting to the failures up to this position, because it has joined a failed branch or was
-    /// started after a failure. 0 means none. Default: the failures before its first call.
-    std::optional<std::int64_t> follows_failures_up_to = {};
-    std::shared_ptr<CallProgress> progress =
-        {};                    ///< if you set it, use this object for one call only
-    std::stop_token stop = {}; ///< makes its waits throw Interrupted, without affecting the job
-    /// Whether a branch is at work outside the given number of waits, which are all the calls in progress. A wait
-    /// asks on its own thread, before it suspends the job. The function must not throw.
-    /// Default: a busy branch is noticed when its next call is refused.
-    std::function<bool(std::size_t waits)> others_are_busy = {};
-};
-
-/// A step whose work is not one function call; see Workflow::begin_step().
-///
-/// Until the step has ended, its job is neither suspended nor settled, so do not wait on the thread that has to end
-/// it. Destroying it before that abandons the step, which counts as a failure. Use it on one thread at a time.
-class ROWQ_API Step {
+/// rowq calls it only during Workflow::step(), on that thread. An exception from begin(), execute() or commit() is
+/// a failed attempt of the step.
+class StepConnection {
 public:
-    /// Returns the value from an earlier run. If there is none, do the work and call finish() or fail().
-    [[nodiscard]] const std::optional<std::string>& replayed() const noexcept { return replayed_; }
-    /// Stores the value. Returns the stored one, which may be another worker's. Throws like Workflow::step().
-    std::string finish(std::string value);
-    /// Ends an attempt, and waits for the backoff if the step has attempts left. Throws like a wait.
-    /// @returns True if the work is to be done again, and false if the handler is to see the failure.
-    [[nodiscard]] bool fail(const StepFailed& failure);
+    virtual ~StepConnection() = default;
 
-    Step(Step&&) noexcept = default;            ///< Takes over the step.
-    Step& operator=(Step&&) noexcept = default; ///< Abandons this step, and takes over the other.
+    /// Returns whether a transaction is open, in which case the step is refused.
+    [[nodiscard]] virtual bool in_transaction() = 0;
+    /// Runs a statement without parameters, and returns whether its result has a row.
+    virtual bool execute(const std::string& sql) = 0;
+    /// Begins a transaction.
+    virtual void begin() { execute("BEGIN"); }
+    /// Commits it.
+    virtual void commit() { execute("COMMIT"); }
+    /// Rolls it back, also after a failed begin() or commit(). rowq ignores its exceptions.
+    virtual void rollback() { execute("ROLLBACK"); }
+};
+
+/// For language bindings: a statement that the engine needs in the application's transaction.
+struct StepStatement {
+    std::string sql = {};   ///< has no parameters
+    bool needs_row = false; ///< if its result has none, run nothing further and roll back
+};
+
+/// For language bindings: a step, or several parallel ones, whose work the caller does.
+///
+/// Call next() until it returns nothing, report each attempt with finish() or fail(), and then call end().
+/// Those three do not throw: what goes wrong in them halts the run, and end() throws it.
+///
+/// Until the call has ended, its job is neither suspended nor settled. Destroying it before end() fails the job's
+/// attempt, whatever the handler does. next(), finish() and fail() may be called on several threads at once.
+class ROWQ_API StepCall {
+public:
+    /// Returns the index of a step to attempt now, or nothing if none is left or the job has to stop.
+    [[nodiscard]] std::optional<std::size_t> next() const;
+    /// Stores a step's value.
+    void finish(std::size_t index, std::string value) const;
+    /// Stores a failed attempt.
+    /// @param outcome retry() applies the step's backoff, and retry_after() replaces it. snooze() uses no attempt.
+    ///   With any other, the step has failed for good.
+    void fail(std::size_t index, const StepFailed& failure, Outcome outcome) const;
+    /// Returns how the steps have ended, in their order. Sends no statement. Call it once, and last.
+    /// @throws Suspended if a step has attempts left, and whatever has halted the run.
+    std::vector<StepResult> end();
+
+    /// Lets a single step commit in the application's transaction, in place of finish(). Call it after next() and
+    /// before the transaction begins, and run the statements first in it. Throws like end().
+    [[nodiscard]] std::vector<StepStatement> first_statements() const;
+    /// Returns the statements to run last before the commit. Throws like end().
+    [[nodiscard]] std::vector<StepStatement> last_statements(std::string value) const;
+    /// Call it after the commit, or after the rollback for a missing row. After an error, call fail() instead.
+    void end_transaction() const;
+
+    StepCall(StepCall&&) noexcept = default; ///< Takes over the call.
+    StepCall& operator=(StepCall&&) noexcept =
+        default; ///< Abandons this call, and takes the other.
 
 private:
     friend class Workflow;
-    Step() = default;
-    [[nodiscard]] std::shared_ptr<detail::workflow::StepCall> take_call();
+    explicit StepCall(std::shared_ptr<detail::workflow::OpenSteps> steps)
+        : steps_(std::move(steps)) {}
+    [[nodiscard]] detail::workflow::OpenSteps& steps() const;
 
-    std::shared_ptr<detail::workflow::StepCall> call_; // null once it has ended
-    std::optional<std::string> replayed_;
+    std::shared_ptr<detail::workflow::OpenSteps> steps_; // null once it has ended
 };
 
 } // namespace rowq

@@ -100,6 +100,8 @@ struct HandlerCall {
 ///
 /// On SQLite, everything follows the skipped time. A server's clock cannot be moved, so there schedules, limits
 /// and the election of the maintainer stay in real time.
+///
+/// A job is replayed after each of its steps, so that a handler that breaks the rules of Workflow fails its test.
 class ROWQ_API TestBroker : public Broker {
 public:
     /// Creates a broker on `database`, which must outlive it.
@@ -139,6 +141,10 @@ public:
     /// Returns when the brokers try again for due jobs that they hold back, as for a rate limit or a fuller batch, or
     /// nothing if there are none. Call it after wait_until_quiet().
     [[nodiscard]] std::optional<Timestamp> held_until() const;
+
+    /// Chooses whether a job is released and replayed after each of its steps. Each replay is a handler call, and
+    /// counts towards a rate limit. Default: true.
+    void replay_after_steps(bool enabled);
 
     /// Returns all handler calls so far, in order.
     [[nodiscard]] std::vector<HandlerCall> calls() const;

@@ -11,13 +11,13 @@
 #include <rowq/tx.hpp>
 
 #include <chrono>
+#include <concepts>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <type_traits>
 #include <vector>
 
@@ -119,20 +119,22 @@ struct Winner {
 
 /// The durable steps and waits of the job that a handler is running.
 ///
-/// After a crash, a failure or a wait, the handler runs again from its start. This *replay* sees what the handler
-/// saw before: the values of steps, the answers of waits, and each failure after which it went on to another step
-/// or wait. Steps are found by name, so a new release may add, remove or reorder them. A name may repeat, as in a
-/// loop. Names of steps, events, signals and job groups are 1 to 200 bytes of UTF-8 without zero bytes.
+/// They form one sequence, the job's *journal*. After a crash, a failure or a wait, the handler runs again from its
+/// start. This *replay* must make the same calls in the same order, and gets the stored outcome of each. If it asks
+/// for something else, or succeeds before the last one, the attempt fails before any new work is done. A run
+/// that makes no call at all is not checked. Names of steps, events, signals and job groups are 1 to 200 bytes of
+/// UTF-8 without zero bytes.
 ///
-/// Every step and wait can throw Interrupted, and Error: `schema` without the control tables, `invalid_config` for a
-/// bad name, a missing column or a call inside a step, and the errors of the database. Those fail the job even if the
-/// handler catches them. Waits throw Suspended, need a `due_at` column, and are not for batch handlers.
+/// Every step and wait can throw Suspended and Interrupted; JobFailure if the handler breaks a rule; and Error:
+/// `schema` without the control tables, `invalid_config` for a bad name, a missing column or a batch handler, and
+/// the errors of the database. All but `invalid_config` and `not_found` decide the job's outcome even if the handler
+/// catches them. Waits need a `due_at` column.
 ///
 /// @par Lifetime
 /// Use it until the delivery is settled. All objects for one delivery share their state.
 /// @par Thread safety
-/// Steps and waits with different names may run on several threads at once. The job is suspended or settled only
-/// after its running steps have ended.
+/// Any thread may make a call, but only one at a time: if a call begins while another is open, the job is dead.
+/// The job is suspended or settled only after its open call has ended.
 class ROWQ_API Workflow {
 public:
     /// Counted from when the job first got to the wait. At most 100 years. Empty: none.
@@ -141,35 +143,68 @@ public:
     /// Sends no statement. @throws Error `closed` if the delivery's broker is gone.
     explicit Workflow(const Delivery& delivery);
 
-    /// Calls `function` and stores what it returns, unless the step has finished before.
+    /// Calls `function` and stores what it returns, unless the step has ended before.
+    ///
+    /// If the function throws, the step is tried again in a later run. A JobFailure chooses how, with its outcome,
+    /// and a StepFailed ends the attempts. The job dies if a name and key repeat, or a value cannot be encoded in
+    /// max_value_bytes.
     ///
     /// @param function Takes nothing or a `Tx&`, and returns void or a type with a DefaultCodec. A
     ///   crash can make it run again, but what it writes and pushes through the Tx commits with its
     ///   value, and so exactly once.
     /// @returns The stored value. If two workers finish the step, both get that of the first.
-    /// @throws StepFailed if the function throws in its last attempt. If the handler fails because of that, the
-    ///   job's retry runs the step again. JobFailure, and the job dies, if the value exceeds max_value_bytes or
-    ///   StepOptions::arguments have changed.
+    /// @throws StepFailed if the step has failed for good.
     template <class F>
     auto step(std::string_view name, F&& function, const StepOptions& options = {}) const {
-        const auto call = [&]([[maybe_unused]] Tx& tx) {
-            if constexpr (std::is_invocable_v<F&, Tx&>)
-                return function(tx);
-            else
-                return function();
-        };
-        using Returned = std::invoke_result_t<decltype(call), Tx&>;
-        if constexpr (std::is_void_v<Returned>) {
-            run_step(name, options, [&](Tx& tx) { return call(tx), std::string(); });
+        using namespace detail::workflow;
+        return decoded_step_value<StepValue<F, Tx>>(
+            run_step(name, options, [&](Tx& tx) { return encoded_step_value(function, tx); }));
+    }
+
+    /// Like step(), in a transaction that rowq begins and ends on your connection. What `function` writes there
+    /// commits with its value, and so exactly once.
+    ///
+    /// The job dies if the connection has an open transaction or is not to the broker's database, or if the
+    /// function commits or rolls back.
+    ///
+    /// @param connection A StepConnection, or a `pqxx::connection` with <rowq/bridges/pqxx.hpp>.
+    /// @param function Takes nothing, the StepConnection or, for libpqxx, a `pqxx::work&`.
+    template <class Connection, class F>
+    requires std::derived_from<Connection, StepConnection> || requires {
+        sizeof(detail::workflow::StepConnectionOf<Connection>);
+    }
+    auto step(
+        std::string_view name, Connection& connection, F&& function,
+        const StepOptions& options = {}) const {
+        using namespace detail::workflow;
+        if constexpr (std::derived_from<Connection, StepConnection>) {
+            return decoded_step_value<StepValue<F, Connection>>(
+                run_step(name, options, connection, [&] {
+                    return encoded_step_value(function, connection);
+                }));
         } else {
-            using T = detail::OwningType<Returned>;
-            return T(DefaultCodec<T>{}.decode(
-                run_step(name, options, [&](Tx& tx) { return detail::encoded_bytes(call(tx)); })));
+            StepConnectionOf<Connection> adapted(connection);
+            return step(
+                name, adapted, [&] { return call_step_function(function, adapted.transaction()); },
+                options);
         }
     }
 
-    /// Like step(), for work that is not one function call. @throws StepFailed if a failure is replayed.
-    [[nodiscard]] Step begin_step(std::string_view name, const StepOptions& options = {}) const;
+    /// Runs up to 1,000 steps at once, on up to StepOptions::concurrency threads. Each is stored and retried by
+    /// itself, and together they are one entry of the journal. A replay must pass the same names.
+    /// @returns How each has ended, in their order, once all have. A failure is thrown only by StepResult::get().
+    std::vector<StepResult> parallel(
+        std::string_view name, const std::vector<ParallelStep>& steps,
+        const StepOptions& options = {}) const;
+
+    /// Declares a step or a wait that a deploy has added: `if (flow.added("check")) flow.step("check", ..)`.
+    /// Before a parallel(), it may also name one of its steps.
+    /// @returns False if the job has already gone past this place without it.
+    [[nodiscard]] bool added(std::string_view name, std::string_view key = {}) const;
+    /// Declares a step or a wait that a deploy has removed, in its former place. If it is the job's next entry, or
+    /// one of the steps of that entry, the replay passes over it.
+    /// @returns Whether the job had finished it with success.
+    bool removed(std::string_view name, std::string_view key = {}) const;
 
     /// Waits until `duration`, at most 100 years, has passed since the job first got here.
     void sleep(std::string_view name, std::chrono::milliseconds duration) const;
@@ -201,26 +236,29 @@ public:
     /// True once a call has thrown Suspended. Every later step or wait throws it again.
     [[nodiscard]] bool suspended() const;
 
-    /// Returns a Workflow whose calls belong to `branch`, on whichever thread they are made. A step in a
-    /// parallel branch does not count as going on after the failure of another.
-    [[nodiscard]] Workflow in_branch(Branch branch) const;
-    /// For language bindings: returns what this run can replay, by rising position. Before the run's first step or
-    /// wait, it reads the database and can throw Error like a step.
-    [[nodiscard]] std::vector<StoredAnswer> stored_answers() const;
+    /// For language bindings: like step(), but the caller does the work.
+    [[nodiscard]] StepCall begin_step(std::string_view name, const StepOptions& options = {}) const;
+    /// For language bindings: like parallel(), but the caller does the work, and bounds its concurrency.
+    [[nodiscard]] StepCall begin_parallel(
+        std::string_view name, const std::vector<std::string>& steps,
+        const StepOptions& options = {}) const;
     /// For language bindings: makes every later step and wait throw Interrupted, as a shutdown does.
     void halt() const;
     /// For language bindings: makes them throw `failure`, which fails the job whatever its handler does.
     void halt(const JobFailure& failure) const;
+    /// For language bindings: ends the handler's calls, and throws whatever would override an ack.
+    /// Sends no statement.
+    void close() const;
 
 private:
-    [[nodiscard]] Branch branch() const;
-    std::string run_step(
+    [[nodiscard]] std::string run_step(
         std::string_view name, const StepOptions& options,
-        const std::function<std::string(Tx&)>& body) const;
+        const detail::workflow::StepBody& body) const;
+    [[nodiscard]] std::string run_step(
+        std::string_view name, const StepOptions& options, StepConnection& connection,
+        const std::function<std::string()>& body) const;
 
     std::shared_ptr<detail::workflow::Run> run_;
-    std::thread::id handler_thread_;
-    std::optional<Branch> branch_;
 };
 
 /// Reads results, sends events and signals, and opens and closes the job groups of one table.

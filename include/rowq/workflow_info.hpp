@@ -70,19 +70,20 @@ struct JobWait {
     bool suffices = false; ///< its end wakes the job, whatever becomes of the other waits
 };
 
-/// A step or a wait that the job has reached. A wait for jobs is listed only if one of them has failed.
+/// A step or a wait that the job has reached, or a signal that it has not read.
 struct StepInfo {
-    std::string name = {}; ///< may repeat
+    /// As Admin::redrive_from_step() takes it: "mail", "mail[17]" with a key, "nap#3" for the third use of a name,
+    /// and "fetch/a" for a step of a parallel call.
+    std::string name = {};
     std::string type = {}; ///< "step", "sleep", "event", "signal", "any" or "await"
-    /// "done", "pending", "timed_out", "failed", or "retrying" for a step that has attempts left.
+    /// "done", "pending", "timed_out", "failed", "retrying" for a step that has attempts left, or "unread".
     std::string state = {};
     std::optional<std::string> value = {};  ///< what it has returned, or its error; may be binary
     bool value_truncated = false;           ///< `value` is only the beginning
     Timestamp recorded_at = {};             ///< when it was stored; for a sleep, its start
-    std::optional<Timestamp> deadline = {}; ///< see JobWait::deadline
-    std::size_t use = 1;                    ///< counts the uses of its name
-    bool handled =
-        false; ///< the job has gone on after this failure or timeout, so a plain redrive replays it
+    std::optional<Timestamp> deadline = {}; ///< see JobWait::deadline; or a step's next attempt
+    int failed_attempts = 0;                ///< of a step
+    bool permanent = false; ///< it is a failure or a timeout that a plain redrive would replay
 };
 
 /// What the control tables hold about one job.
@@ -92,7 +93,7 @@ struct JobWorkflow {
     std::optional<JobGroupStatus> job_group = {}; ///< the group of which it is a member
     /// What it waits for, or was waiting for when it died. Those that have ended come last.
     std::vector<JobWait> waits = {};
-    std::vector<StepInfo> steps = {}; ///< about the latest 200, oldest first
+    std::vector<StepInfo> steps = {}; ///< about the latest 200 in order, then unread signals
     bool more_steps = false;          ///< it has earlier steps
     WorkflowGraph graph = {};         ///< its parents, children and dependents, and theirs
 };

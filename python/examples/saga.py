@@ -7,15 +7,13 @@ app = rowq.App("sqlite:shop.db")
 calls: dict[str, list[str]] = {}
 
 
-class Refused(Exception):
-    pass
-
-
 def call(action: str, order: str) -> None:
     """Stands in for other services. The order "no charge" is refused at the charge."""
     calls.setdefault(order, []).append(action)
+    if order == "no charge" and action == "charge":
+        raise rowq.StepFailed("declined", "the card has expired")
     if order == f"no {action}":
-        raise Refused(f"{action} has failed")
+        raise ConnectionError(f"{action} has failed")
 
 
 # begin: saga
@@ -30,11 +28,11 @@ def fulfil(order: str) -> str:
         undo.append("refund")
         job.using(max_attempts=2, backoff=(3600, 3600)).step("ship", call, "ship", order)
         return "shipped"
-    except Refused as error:
+    except rowq.StepFailed as failure:
         for action in reversed(undo):
             job.step(action, call, action, order)
         job.sleep("before the apology", 3600)  # the replay after it takes this path again
-        return str(error)
+        return failure.code
 
 
 # end: saga

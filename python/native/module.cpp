@@ -131,6 +131,15 @@ nb::object to_python(const JobGroupStatus& one) {
 nb::object to_python(const PushResult& one) {
     return nb::make_tuple(one.id, to_string(one.outcome));
 }
+nb::object to_python(const StepFailed& one) {
+    return nb::make_tuple(
+        to_str(one.code()), to_str(one.what()), to_str(one.details()), to_str(one.trace()),
+        to_str(one.step()));
+}
+nb::object to_python(const StepResult& one) {
+    return one.failure ? to_python(*one.failure) : to_bytes(one.value);
+}
+nb::object to_python(const StepStatement& one) { return nb::make_tuple(one.sql, one.needs_row); }
 nb::object to_python(const RecordedFailure& one) {
     return nb::make_tuple(to_str(one.message), to_str(one.worker));
 }
@@ -369,8 +378,6 @@ void raise_in_python(const std::exception_ptr& thrown, void* factory) {
         raise(
             is_full ? "server_full" : to_string(error.code()), error.what(),
             error.outcome_unknown());
-    } catch (const StepFailed& failure) { // of Call::push()
-        raise(failure.data(), failure.what(), false);
     } catch (const JobFailure& failure) {
         raise("job_failure", failure.what(), false);
     } catch (const Interrupted&) {
@@ -624,6 +631,7 @@ void define_engine(nb::module_& module) {
             return to_python(waiting([&] { return self.workflows()->job_group_results(name); }));
         })
         .def("now", [](Engine& self) { return to_number(test_broker_of(self).now()); })
+        .def("replay_after_steps", [](Engine& self, bool enabled) { test_broker_of(self).replay_after_steps(enabled); })
         .def("jump", [](Engine& self, std::int64_t by) {
             test_broker_of(self).jump(Microseconds(by));
         }, Waits())
@@ -767,14 +775,36 @@ Workflow::Timeout to_timeout(std::int64_t microseconds) {
     return microseconds < 0 ? Workflow::Timeout() : Milliseconds(microseconds / 1'000);
 }
 
-nb::object begin_step(Call& call, Text name, const nb::dict& given) try {
-    StepOptions options;
+StepOptions read_step_options(const nb::dict& given) {
+    StepOptions to;
     const Fields read(given);
-    read("max_attempts", options.max_attempts)("backoff", options.backoff)("max_backoff", options.max_backoff);
-    read("arguments", options.arguments)("arguments_are_inferred", options.arguments_are_inferred);
-    return to_bytes(waiting([&] { return call.begin_step(name, options); }));
+    read("key", to.key)("max_attempts", to.max_attempts)("concurrency", to.concurrency);
+    read("backoff", to.backoff)("max_backoff", to.max_backoff);
+    return to;
+}
+
+std::optional<std::size_t> begin_steps(
+    Call& call, Text name, const std::optional<std::vector<std::string>>& members, const nb::dict& options) {
+    return waiting([&, read = read_step_options(options)] {
+        call.begin(name, members, read);
+        return call.steps_unless_stopping()->next();
+    });
+}
+
+void fail_step(Call& call, std::size_t index, const std::vector<std::string>& texts, Text kind, std::int64_t delay) {
+    const Outcome outcome = kind == "retry"         ? retry()
+                            : kind == "retry_after" ? retry_after(Microseconds(delay))
+                            : kind == "snooze"      ? snooze(Microseconds(delay)) : dead_letter();
+    const StepFailed::Contents contents{texts.at(0), texts.at(1), texts.at(2), texts.at(3)};
+    call.steps_unless_stopping()->fail(index, StepFailed(contents), outcome);
+}
+
+nb::object push_in_step(Call& call, Text name, const nb::dict& options, const nb::list& jobs) try {
+    return nb::cast(waiting([&, read = read_step_options(options), push = read_push(jobs)] {
+        return call.push(name, read, push);
+    }));
 } catch (const StepFailed& failure) {
-    return nb::make_tuple(to_str(failure.what()), to_str(failure.type()), to_str(failure.data()), to_str(failure.details()));
+    return to_python(failure);
 }
 
 nb::object wait_for_any(Call& call, Text name, const std::vector<std::string>& events,
@@ -789,59 +819,33 @@ nb::object wait_for_any(Call& call, Text name, const std::vector<std::string>& e
                           winner->job ? to_python(*winner->job) : nb::none());
 }
 
-// For a thread without the GIL. An exception counts as a yes.
-bool ask_python(nb::handle function, std::size_t argument) {
-    bool answer = true;
-    surviving_exit([&] {
-        const auto state = PyGILState_Ensure();
-        PyObject* result = PyObject_CallFunction(function.ptr(), "n", static_cast<Py_ssize_t>(argument));
-        if (result == nullptr) PyErr_WriteUnraisable(function.ptr());
-        answer = result != Py_False;
-        Py_XDECREF(result);
-        PyGILState_Release(state);
-    });
-    return answer;
-}
-
-void construct_call(
-    Call* self, Job& job, std::uint64_t id, bool is_in_catch, std::int64_t follows_failures_up_to,
-    nb::handle others_are_busy) {
-    Branch branch{id, is_in_catch, follows_failures_up_to};
-    if (!others_are_busy.is_none()) branch.others_are_busy = std::bind_front(ask_python, others_are_busy);
-    new (self) Call(job, std::move(branch));
-}
-
 void define_call(nb::module_& module) {
     nb::class_<Call>(module, "Call")
-        .def("__init__", &construct_call, nb::arg(), nb::arg(), nb::arg(), nb::arg(), nb::arg().none(),
-            nb::keep_alive<1, 2>(), nb::keep_alive<1, 6>())
-        .def_prop_ro("position", [](Call& self) { return self.progress().position.load(); })
-        .def_prop_ro("has_waited", [](Call& self) { return self.progress().has_waited.load(); })
-        .def_prop_ro("has_open_failure", [](Call& self) { return self.progress().has_open_failure.load(); })
-        .def("stored_answers", [](Call& self) {
-            nb::list answers;
-            for (const auto& one : waiting([&] { return self.workflow().stored_answers(); }))
-                answers.append(nb::make_tuple(one.position, to_str(one.name)));
-            return answers;
-        })
-        .def_prop_ro("is_withdrawn", &Call::is_withdrawn)
-        .def("withdraw", &Call::withdraw)
+        .def(nb::init<Job&>(), nb::keep_alive<1, 2>())
+        .def("halt", [](Call& self, const std::optional<std::string>& failure) {
+            failure ? self.workflow().halt(JobFailure(*failure)) : self.workflow().halt();
+        }, nb::arg().none() = nb::none())
         .def("kill_job", [](Call& self, Text message) {
             self.workflow().halt(JobFailure(message, dead_letter()));
             throw JobFailure(message);
         })
-        .def("begin_step", &begin_step)
-        .def("finish_step", [](Call& self, Text value) {
-            return to_bytes(waiting([&] { return self.finish_step(value); }));
+        .def("close", [](Call& self) { self.workflow().close(); })
+        .def("added", [](Call& self, Text name, Text key) { return self.workflow().added(name, key); }, Waits())
+        .def("removed", [](Call& self, Text name, Text key) { return self.workflow().removed(name, key); }, Waits())
+        .def("begin", &begin_steps, nb::arg(), nb::arg().none(), nb::arg())
+        .def("next", [](Call& self) { return self.steps_unless_stopping()->next(); }, Waits())
+        .def("finish", [](Call& self, std::size_t index, Text value) { self.steps()->finish(index, value); }, Waits())
+        .def("fail", &fail_step, Waits())
+        .def("first_statements", [](Call& self) {
+            return to_python(waiting([&] { return self.steps()->first_statements(); }));
         })
-        .def("fail_step", [](Call& self, Text message, Text type, Text data, bool is_final, std::int64_t delay) {
-            const auto outcome = is_final ? dead_letter() : delay >= 0 ? retry_after(Microseconds(delay)) : retry();
-            return self.fail_step({JobFailure(message, outcome), type, data});
-        }, Waits())
-        .def("abandon_step", &Call::abandon_step)
-        .def("push", [](Call& self, Text name, Text arguments, const nb::list& jobs) {
-            return waiting([&, push = read_push(jobs)] { return self.push(name, arguments, push); });
+        .def("last_statements", [](Call& self, Text value) {
+            return to_python(waiting([&] { return self.steps()->last_statements(value); }));
         })
+        .def("end_transaction", [](Call& self) { self.steps()->end_transaction(); }, Waits())
+        .def("end", [](Call& self) { return to_python(self.steps()->end()); })
+        .def("drop_steps", &Call::drop_steps)
+        .def("push", &push_in_step)
         .def("sleep", [](Call& self, Text name, std::int64_t duration) {
             self.workflow().sleep(name, Milliseconds(duration / 1'000));
         }, Waits())

@@ -189,7 +189,7 @@ bool Worker::with_delivery(Job& job, const std::function<void(Delivery&)>& use) 
     use(job.delivery);
     if (job.delivery) return true;
     if (is_cancelled && !job.has_acked) notices_->note_abandoned(job.id, job.attempt);
-    job.steps.clear();
+    job.steps.reset();
     if (job.taker != std::this_thread::get_id())
         changed_.notify_one(); // or else that thread takes the next job
     ++job.source.free_workers;
@@ -389,11 +389,11 @@ void Worker::abandon(bool python_can_run) {
     end("", 0ms);
     untaken_.clear();
     for (const auto& job : running_) {
-        job->steps.clear(); // their tasks will not go on, and the settlement would wait for them
         if (const auto failure = failure_of(*job); failure.empty())
             release_job(job->delivery);
         else
             job->delivery.fail(JobFailure(failure));
+        job->steps.reset(); // their task will not go on, and the settlement waits for them
     }
     running_.clear();
     lock.unlock();

@@ -80,7 +80,7 @@ public:
         bool needs_blocked_loop = false, blocks_loop = false; // see note_python_runs()
         std::atomic<bool> was_interrupted = false;            // its task knows that it has to stop
         std::string forced_by = {}; // why rowq has raised in its task, unasked; guarded by the GIL
-        std::map<const void*, Step> steps = {}; // those whose functions run, by their Call
+        std::shared_ptr<StepCall> steps = {}; // those whose functions run
     };
 
     // Starts the broker, and waits for that. Throws Error.

@@ -26,16 +26,18 @@ from ._errors import (
     RetryAfter,
     SchemaError,
     Snooze,
+    StepFailed,
     Suspended,
     TimedOut,
     WaitTimeoutError,
+    WorkflowError,
 )
 from ._history import History, HistorySettings, RunFilter, RunRecord, RunStats
 from ._hooks import JobEvent
 from ._job_list import JobFilter, Jobs
 from ._jobs import Job, JobGroup, JobGroupStatus, JobInfo, JobResult
 from ._pushes import NewJob, Push, PushOptions
-from ._steps import Steps
+from ._steps import StepResult, Steps
 from ._task_log import JobLogFilter, RunLogHandler
 from ._tasks import Task
 from ._worker import Worker, WorkerOptions
@@ -77,6 +79,8 @@ __all__ = [
     "RunStats",
     "SchemaError",
     "Snooze",
+    "StepFailed",
+    "StepResult",
     "Steps",
     "Suspended",
     "Task",
@@ -85,6 +89,7 @@ __all__ = [
     "Winner",
     "Worker",
     "WorkerOptions",
+    "WorkflowError",
     "add_worker_arguments",
     "current_job",
     "run_worker_command",

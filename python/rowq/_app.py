@@ -23,7 +23,7 @@ from typing import (
 from . import _native
 from ._codec import Codec
 from ._connector import Client, Connector, Write
-from ._delivery import Delivery, note_pushes
+from ._delivery import Delivery, obey_interruption
 from ._errors import ConfigError
 from ._history import History
 from ._hooks import DeclaredHook, Hook
@@ -120,7 +120,7 @@ class App:
         elif table or order or config or options or allow_replication or not create_tables:
             raise ConfigError("pass the table and the options of connections to the Connector")
         self._client = Client(db)
-        self._publisher = Publisher(self._client, [note_pushes])
+        self._publisher = Publisher(self._client, [obey_interruption])
         self._codec = codec or Codec()
         self._handlers: dict[str, Handler] = {}
         self._schedules: dict[str, dict[str, Any]] = {}

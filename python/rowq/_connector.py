@@ -41,6 +41,8 @@ class Connector:
     the table's name. A subclass must be thread safe.
     """
 
+    _is_temporary = False  # the queue is that of a test, and not in the application's database
+
     def __init__(
         self,
         db: str | None = None,
@@ -86,8 +88,12 @@ class Connector:
         return await in_thread(call)
 
     def around_hook(self) -> contextlib.AbstractContextManager[object]:
-        """Encloses each call of a hook, for example to close the connections that it has opened."""
+        """Encloses a hook or a thread of parallel steps, as to close the connections they open."""
         return contextlib.nullcontext()
+
+    def has_open_transaction(self) -> bool:
+        """Whether the calling task is in a transaction of the framework. A step is then refused."""
+        return False
 
     def around_test_run(self) -> contextlib.AbstractContextManager[object]:
         """Encloses `TestQueue.run` on the test's thread, to lend its connections to the tasks."""
@@ -114,6 +120,10 @@ class Connector:
     def close(self) -> None:
         """Closes rowq's connections, as the interpreter's exit does. A later use opens new ones."""
         self._engines.clear()
+
+    def _defers(self, connection: object, refusal: str) -> bool:
+        """Whether a step may run in the connection's open transaction, which may be a test's."""
+        return False
 
     def _new_engine(self, url: str) -> _native.Engine:
         return new_engine(

@@ -5,13 +5,14 @@ from __future__ import annotations
 import contextlib
 import functools
 import threading
-from collections.abc import Awaitable, Callable, Coroutine, Iterable
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass
-from typing import Any, Concatenate, ParamSpec, TypeVar, cast
+from typing import Any, Concatenate, ParamSpec, TypeVar
+from uuid import UUID
 
 from . import _native
-from ._branches import Branches, in_step
+from ._calls import Calls, off_loop
 from ._errors import ConfigError, WaitTimeoutError, interruption_for
 from ._interrupts import cause_for_task, raise_if_due
 from ._jobs import (
@@ -24,9 +25,8 @@ from ._jobs import (
     read_results,
     typed_result,
 )
-from ._pushes import NewJob, Push, connection_of, prepared
-from ._replay import describe_arguments
-from ._steps import Exceptions, Steps, raised_in_step
+from ._pushes import NewJob, Push
+from ._steps import Exceptions, StepResult, Steps, raised_in_step
 from ._tasks import Task
 from ._values import Duration, Id, checked_name, decode, microseconds
 from ._waiting import awaitable
@@ -36,7 +36,7 @@ R = TypeVar("R")
 
 current: ContextVar[Delivery] = ContextVar("rowq.current_job")
 _async_call: ContextVar[_native.Call] = ContextVar("rowq.async_call")
-_creating_branches = threading.Lock()
+_creating_calls = threading.Lock()
 
 
 def current_job() -> Delivery:
@@ -49,16 +49,10 @@ def current_job() -> Delivery:
     return delivery
 
 
-def note_pushes(jobs: list[NewJob[Any]], push: Push) -> list[Job[Any]]:
-    """Middleware that remembers the jobs which a replay of the calling task would push again."""
+def obey_interruption(jobs: list[NewJob[Any]], push: Push) -> list[Job[Any]]:
+    """Middleware for a task that does nothing but push, and so is never found in its own code."""
     raise_if_due()
-    pushed = push(jobs)
-    if (delivery := current.get(None)) and not in_step.get():
-        pairs = zip(jobs, pushed, strict=False)
-        delivery._unrecorded_pushes.update(
-            job.id for new, job in pairs if new.options.get("unique_key") is None
-        )
-    return pushed
+    return push(jobs)
 
 
 @dataclass(frozen=True)
@@ -76,26 +70,19 @@ class Winner:
 
 
 def _awaitable_call(
-    method: Callable[Concatenate[Delivery, P], R], *, is_named: bool = True, has_value: bool = True
+    method: Callable[Concatenate[Delivery, P], R],
 ) -> Callable[Concatenate[Delivery, P], Coroutine[Any, Any, R]]:
-    """Like `awaitable`, but the call belongs to the asyncio task and not to its helper thread.
-
-    `is_named`: its first argument names a stored answer. `has_value`: it returns something that
-    even a cancelled task must get.
-    """
+    """Like `awaitable`, but the call begins in the asyncio task and not on its helper thread."""
 
     @functools.wraps(method)
     async def variant(self: Delivery, /, *args: P.args, **kwargs: P.kwargs) -> R:
-        name = (
-            checked_name(cast(str, args[0] if args else kwargs.get("name"))) if is_named else None
-        )
-        async with self._own_branches().acall(name, is_step=False) as call:
+        async with self._own_calls().acall() as call:
 
             def work() -> R:
                 _async_call.set(call)
                 return method(self, *args, **kwargs)
 
-            return await self._own_branches().off_loop(call, work, True, lambda _: has_value)
+            return await off_loop(work)
 
     variant.__doc__ = f"Like `{method.__name__}`, for coroutines."
     return variant
@@ -104,26 +91,18 @@ def _awaitable_call(
 class Delivery:
     """One attempt at a job; see `current_job`. Thread safe, and valid until the task ends.
 
-    A method that has to wait raises `Suspended`. The job then holds no worker and uses no attempt,
-    and later runs again from its start. Values are JSON of at most 1 MiB, or the job dies.
+    Its steps and waits are [one sequence](../guides/steps.md#rules). One that has to wait raises
+    `Suspended`. The job then holds no worker and uses no attempt, and later runs again from its
+    start. Values are JSON of at most 1 MiB, or the job dies.
     """
 
-    __slots__ = (
-        "__weakref__",
-        "_branches",
-        "_job",
-        "_main",
-        "_raised_for",
-        "_task",
-        "_unrecorded_pushes",
-    )
+    __slots__ = ("__weakref__", "_calls", "_job", "_raised_for", "_retry_on", "_task")
 
-    def __init__(self, task: Task[..., Any], job: _native.Job) -> None:
+    def __init__(self, task: Task[..., Any], job: _native.Job, retry_on: Exceptions) -> None:
         self._task = task
         self._job = job
-        self._main: object = threading.get_ident()  # or the asyncio task
-        self._branches: Branches | None = None  # a task without steps does not pay for it
-        self._unrecorded_pushes: set[Id] = set()
+        self._retry_on = retry_on
+        self._calls: Calls | None = None  # a task without steps does not pay for it
         self._raised_for = ""  # the cause for which `raise_if_stop_requested` has raised
 
     @property
@@ -187,15 +166,14 @@ class Delivery:
 
     def parents(self) -> list[JobResult[Any]]:
         """Returns the results of the jobs in `after`, then of the members of `after_job_group`."""
-        return read_results(_native.Call(self._job, 0, False, 0, None).parents())
+        return read_results(_native.Call(self._job).parents())
 
     def step(self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
         """Calls `function` and stores its value, or returns the value of an earlier run.
 
-        A crash between the two repeats the call. If `function` raises and the task goes on to
-        another step or wait, later runs get that exception again. The job dies if a later run has
-        other arguments. Raises `Interrupted` if the job has to stop. A step cannot contain a step
-        or a wait.
+        A crash between the two repeats the call. If `function` raises, a later run tries it again,
+        with the task's `max_attempts` and backoff. Raises `StepFailed` after the last attempt, and
+        `Interrupted` if the job has to stop. A step cannot contain a step or a wait.
         """
         return self.using().step(name, function, *args, **kwargs)
 
@@ -205,41 +183,77 @@ class Delivery:
         """Like `step`, for coroutines."""
         return await self.using().astep(name, function, *args, **kwargs)
 
-    def using(
-        self,
-        *,
-        max_attempts: int = 1,
-        backoff: tuple[Duration, Duration] = (1, 3600),
-        retry_on: Exceptions = Exception,
-    ) -> Steps:
-        """Gives a step its own retries: `job.using(max_attempts=5).step("charge", charge, order)`.
+    def parallel(self, name: str, steps: Mapping[str, Callable[[], R]], /) -> list[StepResult[R]]:
+        """Runs up to 1,000 steps on threads, and returns how each has ended, in their order.
 
-        The task sees only the exception of the last attempt, or one that is not among `retry_on`.
-        `backoff` is the first and the longest delay, during which the job waits as in a sleep.
+        Each is stored and retried by itself. A replay must pass the same names.
         """
-        return Steps(
-            self._own_branches(), self._task._signature.codec, max_attempts, backoff, retry_on
-        )
+        return self.using().parallel(name, steps)
+
+    async def aparallel(
+        self, name: str, steps: Mapping[str, Callable[[], Awaitable[R]]], /
+    ) -> list[StepResult[R]]:
+        """Like `parallel`, for functions that return coroutines. They run as asyncio tasks."""
+        return await self.using().aparallel(name, steps)
 
     def push(self, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
         """A step that pushes prepared jobs exactly once, and keeps their results for this job."""
-        new = prepared(jobs)
-        if connection_of(new, None) is not None:
-            raise ConfigError("a step pushes in its own transaction: omit the connection")
-        arguments = describe_arguments(*(decode(one.payload.encode()) for one in new))
+        return self.using().push(name, jobs)
 
-        def insert(fields: list[dict[str, Any]]) -> list[tuple[Id, str]]:
-            kept = [one | {"keep_result": one.get("keep_result") or 0} for one in fields]
-            with self._call(name) as call:
-                return [(id, "inserted") for id in call.push(checked_name(name), arguments, kept)]
+    async def apush(self, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
+        """Like `push`, for coroutines."""
+        return await self.using().apush(name, jobs)
 
-        pushed = self._task._publisher.through_middleware(new, insert)
-        self._unrecorded_pushes.difference_update(job.id for job in pushed)
-        return pushed
+    def using(
+        self,
+        *,
+        key: str | int | UUID | None = None,
+        max_attempts: int | None = None,
+        backoff: tuple[Duration, Duration] | None = None,
+        retry_on: Exceptions | None = None,
+        concurrency: int = 8,
+        connection: object = None,
+    ) -> Steps:
+        """Gives a step options: `job.using(key=user.id).step("mail", send_mail, user)`.
+
+        - `key`: tells apart the steps that share a name, as in a loop.
+        - `max_attempts`, `backoff`: counted apart from the job's attempts. `backoff` is the first
+          and the longest delay. Default: those of the task.
+        - `retry_on`: after any other exception, the step has failed for good. Default: that of the
+          task or, if you give `max_attempts`, any exception.
+        - `concurrency`: how many steps of `parallel` run at once.
+        - `connection`: rowq [runs the step in a transaction](../guides/steps.md#write-exactly-once)
+          on it, which also stores the value. It must be to the app's database.
+        """
+        options = {"key": _key(key), "max_attempts": max_attempts, "concurrency": concurrency}
+        if backoff is not None:
+            if not isinstance(backoff, (tuple, list)) or len(backoff) != 2:
+                raise ConfigError("backoff must be the first and the longest delay: (1, 3600)")
+            first, longest = (microseconds(delay, "backoff") for delay in backoff)
+            options |= {"backoff": first, "max_backoff": longest}
+        if retry_on is None:
+            retry_on = self._retry_on if max_attempts is None else Exception
+        return Steps(self._own_calls(), self._task, options, retry_on, connection)
+
+    def added(self, name: str, key: str | int | UUID | None = None) -> bool:
+        """Declares a step or a wait that a deploy has added: `if job.added("check"): ...`.
+
+        Returns False if the job has already gone past this place without it.
+        """
+        with self._call() as call:
+            return call.added(checked_name(name), _key(key))
+
+    def removed(self, name: str, key: str | int | UUID | None = None) -> bool:
+        """Declares a step or a wait that a deploy has removed, in its former place.
+
+        A replay passes over its entry. Returns whether the job had finished it with success.
+        """
+        with self._call() as call:
+            return call.removed(checked_name(name), _key(key))
 
     def sleep(self, name: str, duration: Duration) -> None:
         """Waits until `duration` has passed since the job first got here."""
-        with self._call(name) as call:
+        with self._call() as call:
             call.sleep(checked_name(name), microseconds(duration, "duration"))
 
     def wait_for_event(self, name: str, timeout: Duration | None = None) -> Any:
@@ -247,14 +261,14 @@ class Delivery:
 
         The job dies if it has received this event before. Use a signal in a loop.
         """
-        with self._call(name) as call:
+        with self._call() as call:
             if (value := call.wait_for_event(checked_name(name), _limit(timeout))) is None:
                 raise WaitTimeoutError(f'the event "{name}" was not sent in time')
         return decode(value)
 
     def wait_for_signal(self, name: str, timeout: Duration | None = None) -> Any:
         """Consumes the next `Job.signal`, and returns its value. Raises `WaitTimeoutError`."""
-        with self._call(name) as call:
+        with self._call() as call:
             if (value := call.wait_for_signal(checked_name(name), _limit(timeout))) is None:
                 raise WaitTimeoutError(f'the signal "{name}" was not sent in time')
         return decode(value)
@@ -280,8 +294,7 @@ class Delivery:
             [*map(checked_name, signals)],
             [*map(id_of, handles.values())],
         )
-        with self._call(name) as call:
-            self._check_children(call, targets[2])
+        with self._call() as call:
             if (first := call.wait_for_any(checked_name(name), *targets, _limit(timeout))) is None:
                 raise WaitTimeoutError(f'nothing has ended the wait "{name}" in time')
         type, target, value, job = first
@@ -293,46 +306,46 @@ class Delivery:
         """Waits until up to 1,000 jobs have ended in any way, and returns their results."""
         jobs = list(jobs)
         ids = [id_of(job) for job in jobs]
-        with self._call(None) as call:
-            self._check_children(call, ids)
+        with self._call() as call:
             results = read_results(call.wait_for_jobs(ids))
         return list(map(typed_result, jobs, results))
 
     def wait_for_job_group(self, group: JobGroup | str) -> JobGroupStatus:
         """Waits until a job group is complete."""
-        with self._call(None) as call:
+        with self._call() as call:
             return JobGroupStatus(*call.wait_for_job_group(name_of(group)))
 
     aparents = awaitable(parents)
-    apush = _awaitable_call(push)
-    asleep = _awaitable_call(sleep, has_value=False)
+    aadded = _awaitable_call(added)
+    aremoved = _awaitable_call(removed)
+    asleep = _awaitable_call(sleep)
     await_for_event = _awaitable_call(wait_for_event)
     await_for_signal = _awaitable_call(wait_for_signal)
     await_for_any = _awaitable_call(wait_for_any)
-    await_for_jobs = _awaitable_call(wait_for_jobs, is_named=False)
-    await_for_job_group = _awaitable_call(wait_for_job_group, is_named=False)
+    await_for_jobs = _awaitable_call(wait_for_jobs)
+    await_for_job_group = _awaitable_call(wait_for_job_group)
 
     def _raise_if_swallowed(self) -> None:
         """Call it when the task or middleware has returned. Raises any interruption again."""
         if cause := self._job.forced_by or self._raised_for:
             raise interruption_for(cause)
 
-    def _check_children(self, call: _native.Call, ids: list[Id]) -> None:
-        if self._unrecorded_pushes.intersection(ids):
-            call.kill_job(
-                "the task waits for a job that it has pushed outside a step, so each replay would "
-                'push another: use job.push("name", [task.prepare(...)])'
-            )
+    def _own_calls(self) -> Calls:
+        with _creating_calls:
+            self._calls = self._calls or Calls(self._job)
+            return self._calls
 
-    def _own_branches(self) -> Branches:
-        with _creating_branches:
-            self._branches = self._branches or Branches(self._job, self._main, self)
-            return self._branches
-
-    def _call(self, name: str | None) -> contextlib.AbstractContextManager[_native.Call]:
+    def _call(self) -> contextlib.AbstractContextManager[_native.Call]:
         if call := _async_call.get(None):
             return contextlib.nullcontext(call)
-        return self._own_branches().call(name, blocks=True)
+        return self._own_calls().call()
+
+
+def _key(key: object) -> str:
+    """The text of another object may have its address, or change with a deploy."""
+    if not isinstance(key, str | int | UUID | None):
+        raise ConfigError(f"a step's key must be a str, an int or a UUID, not {type(key).__name__}")
+    return "" if key is None else checked_name(str(key))
 
 
 def _limit(timeout: Duration | None) -> int:

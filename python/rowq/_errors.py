@@ -1,6 +1,7 @@
 """The exceptions that rowq raises, and those with which a task chooses its outcome."""
 
 from datetime import timedelta
+from typing import Any
 
 
 class Error(Exception):
@@ -52,6 +53,30 @@ class WaitTimeoutError(Error, TimeoutError):
     """A job, a group, an event or a signal was not ready in time."""
 
 
+class WorkflowError(Error):
+    """A task has broken a rule of steps. The run fails even if the task catches this."""
+
+
+class StepFailed(Exception):
+    """The final failure of a step. It has the same contents in every run, and no cause.
+
+    If it leaves the task, the job is dead. Raise it in a step's function to fail for good at once.
+    `details` is JSON of at most 64 KiB. After any other exception, `code` is the name of its class
+    and `details` is None. `step` is the step's name as `rowq show` prints it.
+    """
+
+    step = ""
+
+    def __init__(self, code: str, message: str = "", details: Any = None) -> None:
+        super().__init__(code, message, details)
+        self.code = code
+        self.message = message
+        self.details = details
+
+    def __str__(self) -> str:
+        return f"{self.code}: {self.message}" if self.message else str(self.code)
+
+
 class RetryAfter(Exception):
     """Raise it in a task to fail this attempt, and to replace the backoff with `delay`."""
 
@@ -93,7 +118,7 @@ _BY_CODE: dict[str, type[BaseException]] = {
     "server_full": ServerFullError,
     "schema": SchemaError,
     "not_found": NotFoundError,
-    "job_failure": DeadLetter,
+    "job_failure": WorkflowError,
     "suspended": Suspended,
     "interrupted": Interrupted,
     **dict.fromkeys(

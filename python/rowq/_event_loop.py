@@ -11,7 +11,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
 from . import _native
-from ._branches import must_cancel
+from ._calls import must_cancel
 from ._delivery import current
 from ._errors import (
     interruption_for,
@@ -92,7 +92,6 @@ class EventLoop:
         assert running is not None
         self._coroutines[running] = job
         delivery = current.get()
-        delivery._main = running
         calls: set[Future[Any]] = set()
         _TrackingExecutor.calls.set(calls)
         try:
@@ -103,8 +102,8 @@ class EventLoop:
             raise
         finally:
             del self._coroutines[running]
-            if delivery._branches:
-                await delivery._branches.aclose()
+            if delivery._calls:
+                await delivery._calls.aclose()
             while calls:  # the next attempt must not run beside them
                 await asyncio.sleep(0.005)
 

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import os
-import sys
-import traceback
 
 from . import _native
 from ._app import Handler
-from ._connector import logger
 from ._errors import (
     ArgumentError,
     ConnectError,
@@ -18,11 +15,13 @@ from ._errors import (
     Interrupted,
     RetryAfter,
     Snooze,
+    StepFailed,
     Suspended,
     TimedOut,
+    WorkflowError,
 )
 from ._hooks import HookRunner
-from ._replay import class_path, is_final
+from ._tracebacks import class_path, report
 from ._values import microseconds
 
 
@@ -35,13 +34,10 @@ class Outcomes:
 
     def ack(self, job: _native.Job, handler: Handler, value: object) -> None:
         self._hooks.remember(job, value, None)
-        signature = handler.task._signature
         try:
-            result = signature.result.encode(value, "the task's result") if job.keeps_result else ""
-        except EncodeError as error:  # the job dies only if its push has asked for the result
-            job.ack_without_result(str(error))
-        else:
-            job.ack(result)
+            _ack(job, handler, value)
+        except WorkflowError as error:  # the push has asked for a result that cannot be stored
+            raise DeadLetter(str(error)) from None
 
     def fail(self, job: _native.Job, handler: Handler, error: BaseException) -> None:
         if os.getpid() != self._process:  # the task has forked, and the child has come back
@@ -56,45 +52,34 @@ class Outcomes:
                 delay = microseconds(error.delay, "the delay")
         except Exception as invalid:
             error = invalid
-        if isinstance(error, (Snooze, Suspended, Interrupted)) and not is_final(error):
+        if isinstance(error, (Snooze, Suspended, Interrupted)):
             return job.release() if isinstance(error, Interrupted) else job.snooze(max(delay, 0))
         # A newer or older release of the task may accept arguments that this one does not.
         retried = isinstance(
             error, (RetryAfter, ArgumentError, ConnectError, DatabaseError, handler.retry_on)
         )
-        dies = isinstance(error, DeadLetter) or is_final(error) or not retried
-        trace = ""
-        try:
-            error = _without_own_frames(error)
-            trace = "".join(traceback.format_exception(error)).encode(errors="replace").decode()
-            if not isinstance(error, RetryAfter):
-                event = {"event": "raised", "id": job.id, "kind": job.kind, "attempt": job.attempt}
-                logger.error(
-                    "job %s (%s) has raised",
-                    job.id,
-                    job.kind,
-                    exc_info=error,
-                    extra={"rowq": event},
-                )
-        except Exception:  # a faulty log handler must not cost the job its outcome
-            sys.excepthook(*sys.exc_info())
+        dies = isinstance(error, DeadLetter | StepFailed) or not retried
+        trace = report(job, error, is_expected=isinstance(error, RetryAfter))
         self._hooks.remember(job, None, error)
         job.fail(f"the task raised {class_path(type(error))}", trace, dies, delay)
 
 
+def _ack(job: _native.Job, handler: Handler, value: object) -> None:
+    returned = handler.task._signature.result
+    try:
+        result = returned.encode(value, "the task's result") if job.keeps_result else ""
+    except EncodeError as error:
+        job.ack_without_result(str(error))
+    else:
+        job.ack(result)
+
+
 def _deciding(error: BaseException) -> BaseException:
     """Finds a job's outcome also in what an asyncio.TaskGroup raises."""
-    outcomes = (DeadLetter, Interrupted, RetryAfter, Snooze, Suspended)
+    outcomes = (DeadLetter, Interrupted, RetryAfter, Snooze, StepFailed, Suspended)
     while isinstance(error, BaseExceptionGroup) and (found := error.subgroup(outcomes)):
         error = found.exceptions[0]
     if not isinstance(error, TimedOut):
         return error
     place = (error.__cause__ or error).__traceback__
     return TimeoutError("the task has exceeded its timeout").with_traceback(place)
-
-
-def _without_own_frames(error: BaseException) -> BaseException:
-    frames, own = error.__traceback__, ("rowq", "rowq.django")
-    while frames and frames.tb_next and frames.tb_frame.f_globals.get("__package__") in own:
-        frames = frames.tb_next
-    return error.with_traceback(frames)

@@ -51,7 +51,7 @@ class TaskRunner:
     def _enter(
         self, job: _native.Job, handler: Handler
     ) -> contextlib.AbstractContextManager[object]:
-        current.set(delivery := Delivery(handler.task, job))
+        current.set(delivery := Delivery(handler.task, job, handler.retry_on))
         if not self._app._run_middleware:
             return contextlib.nullcontext()
         with contextlib.ExitStack() as stack:
@@ -66,8 +66,8 @@ class TaskRunner:
                 value = self._loop.wait_for_job(job, self._awaiting(job, value))
             return value
         finally:
-            if branches := current.get()._branches:
-                branches.close()
+            if calls := current.get()._calls:
+                calls.close()
 
     def _awaiting(self, job: _native.Job, coroutine: Awaitable[object]) -> Awaitable[object]:
         if self._app._coroutine_middleware:

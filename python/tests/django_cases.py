@@ -16,6 +16,7 @@ from rowq.django._compat import SUCCESSFUL, TaskResultDoesNotExist, base, signal
 from rowq.testing import TestQueue
 
 ROWQ = {"BACKEND": "rowq.django.Backend"}
+attempts = []
 DUMMY = {"BACKEND": f"{base.__package__}.backends.dummy.DummyBackend"}
 
 
@@ -54,6 +55,21 @@ with override_settings(TASKS={"default": ROWQ, "dummy": DUMMY}):
         return 1
 
 
+@get_app().task(keep_result=True, backoff=(0, 0))
+def transfer(in_one_transaction):
+    job = rowq.current_job()
+
+    def book(name):
+        User.objects.create(username=name)
+        attempts.append(name)
+        if attempts == ["debit", "credit"]:
+            raise ConnectionError
+
+    with transaction.atomic() if in_one_transaction else contextlib.nullcontext():
+        for name in ("debit", "credit"):
+            job.using(connection=None if in_one_transaction else connection).step(name, book, name)
+
+
 class WithQueue:
     def setUp(self):
         self.queue = self.enterContext(TestQueue(get_app()))
@@ -81,6 +97,14 @@ class TransactionCases(WithQueue):
         assert self.finished(kept).return_value == "Welcome, ada"
         assert self.finished(count_users.enqueue(1)).return_value == 2
         self.queue.assert_pushed(count_users, plus=1)
+
+    def test_a_step_is_refused_in_a_transaction_other_than_that_of_the_test(self):
+        attempts.clear()
+        transfer.push(True)
+        self.assertRaisesRegex(rowq.WorkflowError, "open transaction", self.queue.run)
+        transfer.push(False)
+        self.queue.run(timeout=60)
+        assert attempts == ["debit", "credit", "credit"] and User.objects.count() == 2
 
     async def test_a_coroutine_as_the_test(self):
         user = await User.objects.acreate(username="ada")

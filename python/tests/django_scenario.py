@@ -150,3 +150,29 @@ def use_two_backends():
     command("python", "manage.py", "rowq_worker", "--backend=patient", "--drain", "--processes=0")
     assert (finished(patient).attempts, patient.backend) == (3, "patient")
     assert patient.started_at < patient.last_attempted_at
+
+
+def transfer_in_steps():
+    attempts = []
+
+    def book(name):
+        User.objects.create(username=name)
+        attempts.append(name)
+        if attempts == ["debit", "bank"]:
+            raise ConnectionError
+
+    @get_app().task(keep_result=True, backoff=(0, 0))
+    def transfer(in_one_transaction):
+        job = rowq.current_job()
+        if in_one_transaction:
+            with transaction.atomic():
+                job.step("debit", book, "debit")
+        for name in ("debit", "bank", "credit"):
+            job.using(connection=connection).step(name, book, name)
+
+    refused, supported = transfer.push(True), transfer.push(False)
+    drain(get_app())
+    with pytest.raises(rowq.JobFailedError, match=r"job.using\(connection"):
+        refused.result(0)
+    supported.result(0)
+    assert attempts == ["debit", "bank", "bank", "credit"] and User.objects.count() == 3

@@ -115,6 +115,11 @@ def test_a_migration_creates_published_tables_only_if_that_is_allowed(publicatio
     manage("rowq", "stats")
 
 
+@on("sqlite", "postgres", "mariadb")
+def test_steps_commit_one_by_one_and_not_in_one_transaction():
+    play("transfer_in_steps")
+
+
 def test_tasks_that_read_and_then_write_do_not_find_sqlite_locked():
     play("contend_for_sqlite")
 

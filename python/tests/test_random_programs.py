@@ -20,17 +20,24 @@ with rowq.Worker(random_programs.app, rowq.WorkerOptions(workers=20, lease=10)):
 """
 
 
-def check(log, path, killed):
-    assert {step for _, step, _, _ in log} == set(path), "its runs have taken different paths"
-    latest, values = {}, {}
-    for what, step, value, process in log:
+def check(log, length, killed):
+    """`length`: how many entries the run that succeeded has passed, or None if there was none."""
+    latest, journal = {}, []
+    for what, position, step, value, process in log:
+        position = int(position)
+        # A redrive tries the last entry again if it has failed.
+        is_redriven = position == len(journal) - 1 and journal[-1][1] == "failure"
         if what == "saw":
-            assert values.setdefault(step, value) == value, f"{step} has had two values"
-        elif what == "began" and step in latest:
-            end, by = latest[step]
-            assert step not in values, f"{step} has run after its value was used"
+            if is_redriven and journal[-1][0] == step:
+                journal.pop()
+            journal += [(step, value)] * (position == len(journal))
+            assert journal[position] == (step, value), f"a run has departed at {step}"
+        elif what == "began":
+            assert position == len(journal) or is_redriven, f"{step} has run before the end"
+            end, by = latest.get(step, ("failed", None))
             assert end in ("failed", "cancelled") or int(by) in killed, f"{step} has run twice"
-        latest[step] = what, process
+        latest[step] = "failed" if value == "failure" else what, process
+    assert length in (None, len(journal)), "a run has succeeded before the last entry"
 
 
 def run_programs(app, start, seeds):
@@ -64,15 +71,20 @@ def run_programs(app, start, seeds):
                 workers.append(start("python", "-c", WORKER))
         for state in ("dead", "cancelled"):
             command("rowq", "redrive", "--state", state)
-        if not (left := command("rowq", "ls", "--json", "--limit", 1)):
+        unfinished = {job.id for job in app.jobs.list(kind="random_programs.program", limit=1_000)}
+        if not (left := [s for s in seeds if programs.is_lawful(s) and jobs[s].id in unfinished]):
             break
-        steps = sum(Path(file).read_text().count("began") for file in latest)
+        steps = sum(line[0] == "began" for seed in left for line in programs.read_log(seed))
         if steps != size:
             progress_at, size = time.monotonic(), steps
-        assert time.monotonic() - progress_at < SOON, f"this job makes no progress: {left}"
+        assert time.monotonic() - progress_at < SOON, f"these seeds make no progress: {left}"
+    for worker in workers:
+        worker.kill()
+        worker.wait()
     for seed, job in jobs.items():
+        length = None if job.id in unfinished else app.job(job.id).result(0)
         try:
-            check(programs.read_log(seed), app.job(job.id).result(0), killed)
+            check(programs.read_log(seed), length, killed)
         except AssertionError as error:
             error.add_note(f"seed {seed}: {programs.generate(seed)}")
             raise

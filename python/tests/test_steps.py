@@ -2,42 +2,26 @@
 
 import asyncio
 import contextlib
-import errno
-import gc
+import dataclasses
+import functools
 import json
+import random
 import threading
-import time
-import tracemalloc
-from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
-from decimal import Decimal
-from http import HTTPStatus
 from pathlib import Path
-from types import SimpleNamespace
 
+import httpx
 import pytest
 
 import rowq
-from conftest import SOON, command, eventually, on
-
-
-class Declined(Exception):
-    def __init__(self, *, code):
-        super().__init__()
-        self.code = code
-        self.details = HTTPStatus.PAYMENT_REQUIRED
-        self.amount, self.body = Decimal("1.5"), b"\xff"
-        self.response = SimpleNamespace(status_code=402, reason="no funds")
-
-    def __str__(self):
-        return self.response.reason
+from conftest import SOON, command, drain, eventually, on
 
 
 class Trace(list):
     def do(self, name, failures=0):
         self.append(name)
         if self.count(name) <= failures:
-            raise Declined(code=name)
+            raise ConnectionError(name)
 
 
 @pytest.fixture
@@ -87,27 +71,50 @@ def test_no_step_starts_after_a_cancel_or_a_stop(run, trace):
 
 
 @on()
-def test_a_caught_failure_is_replayed_with_its_class(run, trace):
+def test_a_final_failure_is_the_same_in_every_run(run, trace):
+    seen = []
+
+    def charge():
+        trace.do("charge")
+        response = httpx.Response(402, json={"why": "expired"}, request=httpx.Request("GET", "/"))
+        try:
+            response.raise_for_status()
+        except httpx.HTTPStatusError as error:
+            raise rowq.StepFailed("declined", "no funds", error.response.json()) from error
+
     @run
     def flow():
         job = rowq.current_job()
-        with pytest.raises(FileNotFoundError, match="/missing") as raised:
-            job.step("read", open, "/missing")
-        assert raised.value.errno == errno.ENOENT
-        with pytest.raises(json.JSONDecodeError):
+        with contextlib.suppress(rowq.StepFailed):
             job.step("parse", json.loads, "{")
         try:
-            job.step("charge", trace.do, "charge", 1)
-        except Declined as error:
-            assert error.details is HTTPStatus.PAYMENT_REQUIRED
-            assert (error.amount, error.body) == (Decimal("1.5"), b"\xff")
-            job.step("release", trace.do, f"{error.code} {error.response.status_code} {error}")
+            job.step("charge", charge)
+        except rowq.StepFailed as failure:
+            seen.append((vars(failure), failure.__cause__, failure.__context__))
+            job.step("release", trace.do, failure.details["why"])
             job.sleep("nap", 0.2)
             raise
         job.step("ship", trace.do, "ship")
 
-    dies(flow, "--from-step charge")
-    assert trace == ["charge", "charge 402 no funds"] and flow.show().attempt == 1
+    dies(flow, "HTTPStatusError")
+    assert trace == ["charge", "expired"] and flow.show().attempt == 1
+    assert len(seen) == 2 and seen[0] == seen[1] and seen[0][1:] == (None, None)
+    assert "--from-step charge" in command("rowq", "explain", flow.id)
+
+
+def test_the_exception_of_a_step_never_reaches_its_task(app, run):
+    @run
+    def flow():
+        try:
+            rowq.current_job().step("parse", json.loads, "{")
+        except json.JSONDecodeError:
+            return "the original"
+        except rowq.StepFailed as failure:
+            return [failure.step, failure.code, failure.details]
+
+    assert flow.result(SOON) == ["parse", "JSONDecodeError", None]
+    failed = eventually(lambda: (runs := app.history.runs(outcome="failed"))[2:] and runs)
+    assert len(failed) == 3 and all("in raw_decode" in one.error for one in failed)
 
 
 def test_the_fate_of_a_child_is_replayed(app, run, trace):
@@ -129,523 +136,208 @@ def test_the_fate_of_a_child_is_replayed(app, run, trace):
     assert trace == ["child", "dead", "child"]
 
 
-async def task_group(*coroutines):
-    async with asyncio.TaskGroup() as group:
-        for one in coroutines:
-            group.create_task(one)
-
-
-@pytest.mark.parametrize("together", [asyncio.gather, task_group])
-def test_a_wait_neither_repeats_nor_prevents_a_parallel_step(app, run, trace, together):
+def test_a_coroutine_that_is_told_of_a_failure_takes_one_path(run, trace):
     @run
     async def flow():
-        job, slept = rowq.current_job(), asyncio.Event()
-
-        async def charge():
-            trace.do("charge")
-            await slept.wait()
-
-        async def sleeps():
-            for _ in range(3):
-                await job.asleep("nap", 0.4)
-            slept.set()
-
-        await together(sleeps(), job.astep("charge", charge))
-        await together(job.await_for_event("reply"), job.astep("ask", trace.do, "ask"))
-
-    waits(flow)
-    assert trace == ["charge", "ask"]
-    app.send_event("reply")
-    flow.result(SOON)
-    assert trace == ["charge", "ask"]
-
-
-def test_a_slow_task_can_cause_what_another_waits_for(app, run, trace):
-    @run
-    async def flow():
-        job = rowq.current_job()
-        trace.do("run")
-
-        async def ask():
-            await asyncio.sleep(0.6)
-            await job.astep("ask", trace.do, "ask")
-
-        async with asyncio.TaskGroup() as group:
-            group.create_task(ask())
-            group.create_task(job.await_for_event("reply"))
-
-    waits(flow)
-    assert trace == ["run", "ask"]
-    app.send_event("reply")
-    flow.result(SOON)
-
-
-@pytest.mark.parametrize("slow_one_is_main", [False, True])
-def test_a_slow_thread_can_cause_what_another_waits_for(app, run, slow_one_is_main):
-    @run
-    def flow():
-        job = rowq.current_job()
-
-        def ask():
-            time.sleep(0.6)
-            job.step("ask", app.send_event, "reply")
-
-        def wait():
-            job.wait_for_event("reply")
-
-        other = ThreadPoolExecutor(1).submit(wait if slow_one_is_main else ask)
-        (ask if slow_one_is_main else wait)()
-        other.result()
-
-    flow.result(SOON)
-
-
-def test_only_the_parallel_step_that_failed_runs_again(run, trace):
-    @run
-    async def flow():
-        job, started = rowq.current_job(), asyncio.Event()
-
-        async def fails():
-            await (started.wait() if job.attempt == 1 else asyncio.sleep(0))
-            trace.do("a", 1)
-
-        async def slow():
-            trace.do("b")
-            started.set()
-            await asyncio.sleep(0.5)
-
-        await asyncio.gather(job.astep("a", fails), job.astep("b", slow))
-
-    flow.result(SOON)
-    assert trace == ["b", "a", "a"]
-
-
-def test_the_next_item_of_a_pool_is_no_compensation(run, trace):
-    @run
-    def flow():
-        job = rowq.current_job()
-        with ThreadPoolExecutor(1) as pool:
-            for one in [pool.submit(job.step, n, trace.do, n, n == "a") for n in "abc"]:
-                one.result()
-
-    flow.result(SOON)
-    assert trace == [*"abca"]
-
-
-def test_a_compensation_in_the_same_pool_is_one(run, trace):
-    @run
-    def flow():
-        job = rowq.current_job()
-        with ThreadPoolExecutor(1) as pool:
-            try:
-                pool.submit(job.step, "charge", trace.do, "charge", 1).result()
-            except Declined:
-                pool.submit(job.step, "release", trace.do, "release", 1).result()
-
-    flow.result(SOON)
-    assert trace == ["charge", "release", "release"]
-
-
-def test_a_child_from_outside_a_step_is_refused(app, run):
-    child = app.task(lambda: None, kind="child", keep_result=True)
-    dies(run(lambda: rowq.current_job().wait_for_jobs([child.push()])), "outside a step")
-
-
-def test_a_compensation_in_new_branches_is_one(run, trace):
-    @run
-    async def flow():
-        job = rowq.current_job()
-        try:
-            await asyncio.gather(job.astep("charge", trace.do, "charge", 1))
-        except Declined:
-            await asyncio.gather(job.astep("release", trace.do, "release"))
-            raise
-
-    dies(flow, "no funds")
-    assert trace == ["charge", "release"]
-
-
-@pytest.mark.parametrize("depth", [0, 1, 8])
-def test_a_branch_that_forks_while_a_failure_ends_the_task_is_no_compensation(run, trace, depth):
-    @run
-    async def flow():
-        job, charged = rowq.current_job(), asyncio.Event()
-
-        async def charge(levels):
-            try:
-                if levels:
-                    await asyncio.gather(charge(levels - 1))
-                else:
-                    await job.astep("charge", trace.do, "charge", 1)
-            finally:
-                charged.set()
-
-        async def notify():
-            await charged.wait()
-            await asyncio.gather(job.astep("mail", trace.do, "mail"))
-
-        await asyncio.gather(charge(depth), notify())
-
-    flow.result(SOON)
-    assert trace == ["charge", "charge", "mail"]
-
-
-@pytest.mark.parametrize("replaying_branch", ["main", "new"])
-def test_a_replay_in_another_branch_does_not_hide_a_compensation(run, trace, replaying_branch):
-    @run
-    async def flow():
-        job, declined, packed = rowq.current_job(), asyncio.Event(), asyncio.Event()
+        job, ended, failed = rowq.current_job(), asyncio.Event(), asyncio.Event()
 
         async def pay():
             try:
-                await job.astep("charge", trace.do, "charge", 9)
-            except Declined:
-                declined.set()
-                if job.attempt > 1:
-                    await packed.wait()
-                    await asyncio.gather(job.astep("release", trace.do, "release"))
-                raise
+                await job.using(max_attempts=1).astep("charge", trace.do, "charge", 1)
+            except rowq.StepFailed:
+                failed.set()
+            ended.set()
 
-        if job.attempt == 1:  # packing is the faster branch in this run, and the slower one later
-            await job.astep("pack", trace.do, "pack")
-            await pay()
-        payment = asyncio.create_task(pay())
-        await declined.wait()
-        pack = job.astep("pack", trace.do, "pack")
-        await (pack if replaying_branch == "main" else asyncio.create_task(pack))
-        packed.set()
-        await payment
+        async def stock():
+            await ended.wait()
+            action = "release" if failed.is_set() else "ship"
+            await job.astep(action, trace.do, action)
 
-    dies(flow, "no funds")
-    assert trace == ["pack", "charge", "charge", "release"]
+        await asyncio.gather(pay(), stock())
+        if job.attempt == 1:
+            raise ConnectionError
 
-
-def test_a_compensation_starts_although_its_neighbour_ends_the_task(run, trace):
-    async def give_up():
-        raise rowq.DeadLetter("gave up")
-
-    async def pay(job):
-        try:
-            await job.astep("charge", trace.do, "charge", 1)
-        except Declined:
-            await asyncio.gather(job.astep("release", trace.do, "release"), give_up())
-
-    @run
-    async def flow():
-        await asyncio.gather(pay(rowq.current_job()))
-
-    dies(flow, "gave up")
+    flow.result(SOON)
     assert trace == ["charge", "release"]
 
 
-def test_a_timeout_of_a_step_that_forks_beside_a_failure_is_replayed(run, trace):
+@pytest.mark.parametrize("is_supported", [False, True])
+def test_nothing_ships_after_a_refund_for_an_error_outside_the_steps(run, trace, is_supported):
     @run
     async def flow():
-        job, charged = rowq.current_job(), asyncio.Event()
-
-        async def charge():
-            with contextlib.suppress(Declined):
-                await job.astep("charge", trace.do, "charge", 1)
-            charged.set()
-
-        async def notify():
-            await charged.wait()
-            try:
-                async with asyncio.timeout(SOON) as limit:
-                    mail = asyncio.gather(job.astep("mail", trace.do, "mail"))
-                    if job.attempt == 1:
-                        limit.reschedule(0)
-                    await mail
-            except TimeoutError:
-                await job.astep("text", trace.do, "text", 1)
-
-        await asyncio.gather(charge(), notify())
-
-    flow.result(SOON)
-    assert trace == ["charge", "text", "text"]
-
-
-async def step_after(event, trace, name, failures=0):
-    await event.wait()
-    await rowq.current_job().astep(name, trace.do, name, failures)
-
-
-@pytest.mark.parametrize("next_call", ["step", "sleep"])
-def test_a_handled_failure_does_not_make_later_ones_permanent(run, trace, next_call):
-    @run
-    async def flow():
-        job, quoted, charged = rowq.current_job(), asyncio.Event(), asyncio.Event()
-        charge = asyncio.create_task(step_after(quoted, trace, "charge", 1))
-        charge.add_done_callback(lambda _: charged.set())
-        await asyncio.gather(job.astep("quote", trace.do, "quote", 1), return_exceptions=True)
-        await (job.astep("estimate", int) if next_call == "step" else job.asleep("pause", 0))
-        quoted.set()
-        await asyncio.create_task(step_after(charged, trace, "pack"))
-        await charge
-
-    flow.result(SOON)
-    assert trace == ["quote", "charge", "pack", "charge"]
-
-
-def test_a_replay_in_the_failed_branch_does_not_hide_a_compensation(run, trace):
-    async def pay(job):
+        job = rowq.current_job()
+        await job.astep("charge", trace.do, "charge")
         try:
-            await job.astep("charge", trace.do, "charge", 9)
-        except Declined:
-            if job.attempt > 1:
-                await job.astep("lookup", trace.do, "lookup")
-                await asyncio.gather(job.astep("release", trace.do, "release"))
+            trace.do("outside", 1)
+        except ConnectionError:
+            undo = {name: functools.partial(trace.do, name) for name in ("refund", "release")}
+            if is_supported:
+                await job.aparallel("undo", undo)
+            else:
+                await job.astep("refund", undo["refund"])
+                await asyncio.gather(job.astep("release", undo["release"]), job.asleep("nap", 0))
             raise
+        await job.astep("ship", trace.do, "ship")
 
-    @run
-    async def flow():
-        job = rowq.current_job()
-        if job.attempt == 1:
-            await job.astep("lookup", trace.do, "lookup")
-        await asyncio.gather(pay(job))
-
-    dies(flow, "no funds")
-    assert trace == ["lookup", "charge", "charge", "release"]
+    dies(flow, "departs from the job's journal" if is_supported else "job.aparallel")
+    command("rowq", "redrive")
+    dies(flow, 'asks for step "ship"')
+    assert "refund" in trace and "ship" not in trace
 
 
-async def in_task_group(work):
-    async with asyncio.TaskGroup() as group:
-        group.create_task(work)
+IN_A_POOL = """
+import sys, threading, rowq, sentry_sdk
+from concurrent.futures import ThreadPoolExecutor
+if sys.argv[1] == "True":
+    sentry_sdk.init()
+app, all_six = rowq.App(), threading.Barrier(6)
+
+@app.task(keep_result=True)
+def refused():
+    job, refusal = rowq.current_job(), threading.Event()
+    with ThreadPoolExecutor(6) as pool:
+        steps = [pool.submit(job.step, name, refusal.wait) for name in "abcdef"]
+        for one in steps:
+            one.add_done_callback(lambda _: refusal.set())
+
+@app.task(keep_result=True)
+def supported():
+    results = rowq.current_job().parallel("all", dict.fromkeys("abcdef", all_six.wait))
+    return sorted(one.get() for one in results)
+
+jobs = refused.push(), supported.push()
+with rowq.Worker(app):
+    print(jobs[1].result(60))
+    try:
+        jobs[0].result(60)
+    except rowq.JobFailedError as error:
+        print(error)
+"""
 
 
-async def by_wait(work):
-    [task], _ = await asyncio.wait([asyncio.create_task(work)])
-    task.result()
+@pytest.mark.parametrize("with_sentry", [False, True])
+def test_a_thread_pool_is_refused_and_one_call_runs_its_steps_at_once(url, with_sentry):
+    output = command("python", "-c", IN_A_POOL, with_sentry)
+    assert "[0, 1, 2, 3, 4, 5]" in output and "use job.parallel(" in output
 
 
-async def by_as_completed(work):
-    for one in asyncio.as_completed([work]):
-        await one
+@pytest.mark.parametrize("is_async", [False, True])
+def test_parallel_steps_are_bounded_and_retried_one_by_one(run, trace, is_async):
+    room = threading.BoundedSemaphore(2)
 
-
-async def after_its_end(work):
-    future, ended = asyncio.ensure_future(work), asyncio.Event()
-    future.add_done_callback(lambda _: ended.set())
-    await ended.wait()
-    await future
-
-
-async def by_late_gather(work):
-    await after_its_end(asyncio.gather(work))
-
-
-async def by_wait_for(work):
-    await asyncio.wait_for(asyncio.create_task(work), SOON)
-
-
-JOINS = [
-    asyncio.create_task,
-    asyncio.gather,
-    asyncio.shield,
-    in_task_group,
-    by_wait,
-    by_wait_for,
-    by_as_completed,
-    after_its_end,
-    by_late_gather,
-]
-
-
-@pytest.mark.parametrize("join", JOINS)
-def test_a_task_that_has_joined_a_failure_compensates_for_it(run, trace, join):
-    async def is_paid(job):
-        with contextlib.suppress(Exception):
-            await join(job.astep("charge", trace.do, "charge", 1))
-            return True
-        return False
-
-    async def order(job):
-        if not await is_paid(job):
-            await job.astep("release", trace.do, "release", 1)
-
-    @run
-    async def flow():
-        await asyncio.gather(order(rowq.current_job()))
-
-    flow.result(SOON)
-    assert trace == ["charge", "release", "release"]
-
-
-@pytest.mark.parametrize("join", JOINS)
-def test_a_failure_that_the_main_task_has_joined_keeps_its_retry(run, trace, join):
-    @run
-    async def flow():
-        job, charged = rowq.current_job(), asyncio.Event()
-        pack = asyncio.create_task(step_after(charged, trace, "pack"))
+    def book(name, failures):
+        assert room.acquire(blocking=False)
         try:
-            await join(job.astep("charge", trace.do, "charge", 1))
+            trace.do(name, failures)
         finally:
-            charged.set()
-            await pack
+            room.release()
+        return name
 
-    flow.result(SOON)
-    assert trace == ["charge", "pack", "charge"]
+    def members(wrap):
+        failures = {"c": 1, "a": 0, "b": 9, "d": 0}
+        return {name: functools.partial(wrap, name, count) for name, count in failures.items()}
 
+    def outcomes(results):
+        return [one.failure.step if one.failure else one.get() for one in results]
 
-def test_a_failure_that_escapes_from_a_late_join_keeps_its_retry(run, trace):
-    async def order(job, charged):
-        try:
-            await after_its_end(job.astep("charge", trace.do, "charge", 1))
-        finally:
-            charged.set()
+    def plain():
+        return outcomes(rowq.current_job().using(concurrency=2).parallel("book", members(book)))
 
-    @run
-    async def flow():
-        job, charged = rowq.current_job(), asyncio.Event()
-        await asyncio.gather(order(job, charged), step_after(charged, trace, "pack"))
+    async def coroutine():
+        steps = members(functools.partial(asyncio.to_thread, book))
+        return outcomes(await rowq.current_job().using(concurrency=2).aparallel("book", steps))
 
-    flow.result(SOON)
-    assert sorted(trace) == ["charge", "charge", "pack"]
+    assert run(coroutine if is_async else plain).result(SOON) == ["c", "a", "book/b", "d"]
+    assert sorted(trace) == [*"abbbccd"]
 
 
-@pytest.mark.parametrize("sibling_has_the_task", [False, True])
-def test_a_sibling_acts_on_a_finished_task_only_if_it_has_it(run, trace, sibling_has_the_task):
-    async def pay(job):
-        with contextlib.suppress(Declined):
-            return await job.astep("charge", trace.do, "charge", 1) is None
-
-    async def sibling(charged, tasks):
-        await step_after(charged, trace, "mail")
-
-    @run
-    async def flow():
-        job, charged = rowq.current_job(), asyncio.Event()
-        payment = asyncio.create_task(pay(job))
-        payment.add_done_callback(lambda _: charged.set())
-        known = [payment] if sibling_has_the_task else []
-        await asyncio.gather(*known, sibling(charged, known))
-        assert job.attempt > 1
-
-    flow.result(SOON)
-    assert trace.count("charge") == (1 if sibling_has_the_task else 2)
-
-
-def test_a_pool_compensates_for_a_failure_that_was_never_raised(run, trace):
-    @run
-    def flow():
-        job = rowq.current_job()
-        with ThreadPoolExecutor(1) as pool:
-            if pool.submit(job.step, "charge", trace.do, "charge", 1).exception():
-                pool.submit(job.step, "release", trace.do, "release", 1).result()
-
-    flow.result(SOON)
-    assert trace == ["charge", "release", "release"]
-
-
-def test_a_thread_that_has_joined_a_failure_compensates_for_it(run, trace):
-    def order(job, pool):
-        job.step("reserve", trace.do, "reserve")
-        with contextlib.suppress(Declined):
-            return pool.submit(job.step, "charge", trace.do, "charge", 1).result()
-        return job.step("release", trace.do, "release", 1)
-
-    @run
-    def flow():
-        with ThreadPoolExecutor(2) as pool:
-            pool.submit(order, rowq.current_job(), pool).result()
-
-    flow.result(SOON)
-    assert trace == ["reserve", "charge", "release", "release"]
-
-
-def test_a_failed_branch_takes_no_memory_for_each_of_its_siblings(run):
-    async def bytes_per_branch(job, count):
-        async def decline():
-            raise Declined(code=count)
-
-        all_failed = asyncio.Barrier(count)
-
-        async def branch(number):
-            with contextlib.suppress(Declined):
-                await job.astep(f"charge {number} of {count}", decline)
-            await all_failed.wait()
-
-        gc.disable()  # so that the result does not depend on when cycles are collected
-        tracemalloc.start()
-        try:
-            await asyncio.gather(*map(branch, range(count)))
-            return tracemalloc.get_traced_memory()[1] / count
-        finally:
-            tracemalloc.stop()
-            gc.enable()
-
-    @run
-    async def flow():
-        return [await bytes_per_branch(rowq.current_job(), count) for count in (50, 700)]
-
-    among_few, among_many = flow.result(SOON)
-    assert among_many < 1.5 * among_few
-
-
-def test_one_of_two_parallel_compensations_is_retried(run, trace):
-    @run
-    async def flow():
-        job = rowq.current_job()
-        await asyncio.gather(job.astep("charge", trace.do, "charge", 1), return_exceptions=True)
-        release = asyncio.create_task(job.astep("release", trace.do, "release", 1))
-
-        async def mail():
-            await asyncio.wait([release])
-            trace.do("mail", 1)
-
-        steps = job.using(max_attempts=2, backoff=(0.001, 0.001))
-        await asyncio.create_task(steps.astep("mail", mail))
-        await release
-
-    flow.result(SOON)
-    assert trace == ["charge", "release", "mail", "mail", "release"]
-
-
-def test_a_branch_that_gathers_a_failure_acts_on_it(run, trace):
-    async def order(job):
-        [error] = await asyncio.gather(
-            job.astep("charge", trace.do, "charge", 1), return_exceptions=True
-        )
-        await job.astep("release" if error else "ship", trace.do, "release" if error else "ship", 1)
-
-    run(lambda: asyncio.run(order(rowq.current_job()))).result(SOON)
-    assert trace == ["charge", "release", "release"]
-
-
-@pytest.mark.parametrize("forks", [False, True])
-def test_a_cancellation_during_the_storing_of_a_step_is_not_lost(run, trace, forks):
-    @run
-    async def flow():
-        job = rowq.current_job()
-
-        async def branch():
-            await job.astep("first", asyncio.current_task().cancel)
-            second = job.astep("second", trace.do, "second")
-            await (asyncio.gather(second) if forks else second)
-
-        await asyncio.gather(branch(), return_exceptions=True)
-
-    flow.result(SOON)
-    assert trace == []
-
-
-def test_a_timeout_around_a_step_is_replayed(run, trace):
+def test_a_cancelled_step_fails_the_attempt_even_if_the_task_goes_on(run, trace):
     @run
     async def flow():
         job = rowq.current_job()
 
         async def charge():
             trace.do("charge")
-            limit.reschedule(0)
-            await asyncio.Event().wait()
+            if job.attempt == 1:
+                limit.reschedule(0)
+                await asyncio.Event().wait()
 
-        with pytest.raises(TimeoutError):
+        try:
             async with asyncio.timeout(SOON) as limit:
                 await job.astep("charge", charge)
-        await job.asleep("nap", 0.2)
+        except TimeoutError:
+            await job.astep("release", trace.do, "release")
+        return job.attempt
+
+    assert flow.result(SOON) == 2 and trace == ["charge", "charge"]
+
+
+def test_a_deploy_may_change_arguments_and_values(url, trace):
+    def release(order_type):
+        app = rowq.App()
+
+        def charge(order):
+            trace.do("charge")
+            return order
+
+        charge.__annotations__["return"] = order_type
+
+        @app.task(kind="flow", keep_result=True)
+        def flow(number):
+            job = rowq.current_job()
+            order = job.step("charge", charge, order_type(number))
+            job.wait_for_event("go")
+            return dataclasses.asdict(order)
+
+        return app, flow
+
+    old, flow = release(dataclasses.make_dataclass("Order", [("id", int)]))
+    jobs = old.push_many(map(flow.prepare, range(10)))
+    with rowq.Worker(old):
+        for job in jobs:
+            waits(job)
+    new, _ = release(dataclasses.make_dataclass("Order", [("id", int), ("gift", bool, False)]))
+    new.send_event("go")
+    drain(new)
+    assert [job.result(0) for job in jobs] == [{"id": n, "gift": False} for n in range(10)]
+    assert trace == ["charge"] * 10
+
+
+def test_a_deploy_declares_added_and_removed_steps(app, rowq_queue, trace):
+    @app.task
+    def flow():
+        job = rowq.current_job()
+        if release == 1:
+            job.step("fax", trace.do, "fax")
+        elif release == 2:
+            job.step("mail", trace.do, "mail")
+        else:
+            job.removed("fax")
+            if job.added("mail"):
+                job.step("mail", trace.do, "mail")
+        job.wait_for_event("go")
+
+    queue, release = rowq_queue(app), 1
+    flow.push()
+    queue.run()
+    app.send_event("go")
+    release = 2
+    with pytest.raises(rowq.WorkflowError, match='step "mail" where the journal has step "fax"'):
+        queue.run()
+    release = 3
+    flow.push()
+    queue.run()
+    assert trace == ["fax", "mail"] and not app.jobs.list()
+
+
+def test_a_signal_during_the_last_step_shows_as_unread(app, run):
+    @run
+    def flow():
+        job = rowq.current_job()
+        job.step("last", app.job(job.id).signal, "amend", "size")
 
     flow.result(SOON)
-    assert trace == ["charge"]
+    assert "amend: unread" in command("rowq", "show", flow.id)
 
 
 @on()
@@ -655,7 +347,7 @@ def test_races_and_signals(app, run, trace):
         job = rowq.current_job()
         first = job.wait_for_any("verdict", events=["approved", "rejected"], timeout=3600)
         while (verdict := job.wait_for_signal("review")) != "ok":
-            job.step("mail", trace.do, [first.name, first.value, verdict])
+            job.using(key=verdict).step("mail", trace.do, [first.name, first.value, verdict])
         job.wait_for_event("rejected")
 
     waits(flow)
@@ -666,52 +358,75 @@ def test_races_and_signals(app, run, trace):
     assert trace == [["rejected", 7, 1], ["rejected", 7, 2]]
 
 
-def test_a_race_in_asyncio_is_refused(run):
-    @run
-    async def flow():
-        tasks = [asyncio.create_task(rowq.current_job().await_for_event(name)) for name in "ab"]
-        await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
-
-    dies(flow, "await_for_any")
-
-
 def test_retries(app, run, trace):
+    def poll():
+        trace.do("p")
+        if trace.count("p") < 5:
+            raise rowq.Snooze(0)
+
     @run
     def flow():
         job = rowq.current_job()
         for name in "abcdef":
             job.step(name, trace.do, name, 1)
         job.using(max_attempts=5, backoff=(0.01, 0.1)).step("own", trace.do, "x", 4)
-        with pytest.raises(Declined):
-            job.using(max_attempts=5, retry_on=OSError).step("other", trace.do, "y", 1)
+        with contextlib.suppress(rowq.StepFailed):
+            job.using(max_attempts=5, retry_on=KeyError).step("other", trace.do, "y", 1)
+        job.step("poll", poll)
         job.wait_for_event("paid", 0.05)
 
     dies(flow, "not sent in time")
     app.send_event("paid")
     command("rowq", "redrive")
     flow.result(SOON)
-    assert trace == [*"aabbccddeeffxxxxxy"]
+    assert trace == [*"aabbccddeeffxxxxxyppppp"]
 
 
-@pytest.mark.parametrize("in_closure", [False, True])
-def test_a_loop_over_what_is_left_fails_clearly(run, trace, in_closure):
-    unmailed = [*"abcde"]
+def loops_without_a_key(job, trace):
+    for user in "ab":
+        job.step("mail", trace.do, user)
 
-    def mail(user):
-        trace.do(user, user == "b")
-        unmailed.remove(user)
 
-    @run
+def loops_over_what_is_left(job, trace):
+    for user in [one for one in "ab" if one not in trace]:
+        job.using(key=user).step("mail", trace.do, user)
+
+
+def returns_early(job, trace):
+    if not trace:
+        job.step("pay", trace.do, "a")
+
+
+def takes_a_random_name(job, trace):
+    job.step(str(random.random()), trace.do, "a")
+
+
+@pytest.mark.parametrize(
+    ("mistake", "words"),
+    [
+        (loops_without_a_key, "a key of its own"),
+        (loops_over_what_is_left, r'asks for step "mail\[b\]"'),
+        (returns_early, 'ends before step "pay"'),
+        (takes_a_random_name, "departs"),
+    ],
+)
+def test_a_task_that_breaks_a_rule_fails_its_first_test(app, rowq_queue, trace, mistake, words):
+    @app.task
     def flow():
-        job, client = rowq.current_job(), threading.Lock()
-        attempt = job.attempt
-        job.step("one use may capture anything", lambda: attempt)
-        for n in [1, 2] if attempt == 1 else [2, 1]:
-            assert job.step("any order", lambda n, _: n, n, client) == n
-        for user in unmailed.copy():
-            job.step("mail", *([lambda user=user: mail(user)] if in_closure else [mail, user]))
+        with contextlib.suppress(Exception):
+            mistake(rowq.current_job(), trace)
 
-    dies(flow, 'step "mail" was stored for other arguments')
+    queue = rowq_queue(app)
+    flow.push()
+    with pytest.raises(rowq.WorkflowError, match=words):
+        queue.run()
+    assert trace == ["a"]
+
+
+def test_a_child_from_outside_a_step_fails_the_replay(app, run):
+    child = app.task(lambda: None, kind="child", keep_result=True)
+    flow = run(lambda: rowq.current_job().wait_for_jobs([child.using(delay=1).push()]))
+    dies(flow, "outside the steps")
 
 
 def test_an_event_outlasts_a_long_sleep(app, rowq_queue):

@@ -317,8 +317,6 @@ def test_steps_run_once_across_waits_and_failures(app, url, rowq_queue):
         doubled = [one.get() for one in job.wait_for_jobs(children)]
         if job.attempt == 1:
             raise rowq.RetryAfter(5)
-        with pytest.raises(rowq.ConfigError):
-            job.step("outer", job.sleep, "inner", 1)
         with pytest.raises(rowq.WaitTimeoutError):
             job.wait_for_event("never", 0)
         return [*doubled, job.wait_for_event("approved", 60), job.attempt]

@@ -12,6 +12,7 @@ from fastapi import FastAPI
 from fastapi.testclient import TestClient
 
 import rowq
+import rowq.testing
 from conftest import SOON, eventually, on
 from test_transactions import DRIVERS, connected, ready, sender
 
@@ -221,3 +222,13 @@ def test_a_rate_limit_follows_the_skipped_time(app, rowq_queue):
     assert len(ran) == 3
     queue.run(timeout=SOON)
     assert len(ran) == 5
+
+
+@on("postgres")
+def test_time_passes_in_a_database_that_was_made_from_another_test_database(app, url):
+    task = app.task(lambda: None, kind="later", keep_result=True)
+    for _ in range(8):  # the names of the two databases are random
+        with rowq.testing.TestQueue(app, url) as queue:
+            job = task.using(delay=3_600).push()
+            queue.run(timeout=SOON)
+            job.result(0)

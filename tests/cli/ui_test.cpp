@@ -179,11 +179,12 @@ TEST_P(Ui, every_operation_works_as_documented) {
     shell("rowq job-group open empty && rowq job-group close empty && rowq job-group wait empty");
 
     shell("rowq push --queue flow --job-group h m >id");
-    shell(work("--queue flow --drain --exec 'rowq step a false; rowq step a true; exit 65'"));
+    shell(work(
+        "--queue flow --drain --exec 'rowq step --max-attempts 1 a false; rowq step --key 2 a true; exit 65'"));
     const auto job = R"({"id": ")" + lines("id").at(0) + '"';
-    EXPECT_EQ(get("/job/workflow?id=" + lines("id").at(0)).at("steps").at(0).at("handled"), true);
+    EXPECT_EQ(get("/job/workflow?id=" + lines("id").at(0)).at("steps").at(0).at("permanent"), true);
     EXPECT_EQ(post("/job-group/remove", job + R"(, "name": "h"})").at("count"), 1);
-    EXPECT_EQ(post("/job/redrive-from-step", job + R"(, "step": "a#2"})").at("count"), 1);
+    EXPECT_EQ(post("/job/redrive-from-step", job + R"(, "step": "a[2]"})").at("count"), 1);
     EXPECT_EQ(post("/job/cancel-with-children", job + "}").at("cancelled"), 1);
     EXPECT_EQ(get("/job/runs?id=3").at("state"), "deleted");
     EXPECT_EQ(post("/job/push-again", R"({"id": "3"})").at("outcome"), "inserted");

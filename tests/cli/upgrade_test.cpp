@@ -31,8 +31,13 @@ TEST_P(DatabaseOfVersion010, keeps_its_waiting_cancelled_and_deferred_jobs) {
         rowq result --timeout 60s 8
         touch fixed
         { rowq event send go ''; rowq cancel 6; rowq redrive 2 5; } >/dev/null
-        rowq result --timeout 60s --raw 1 4 5 7)sh");
-    EXPECT_EQ(ended.out, "1\ncleanup\nfirst\ndependent\nredriven\ndeferred\n") << ended.err;
+        rowq result --timeout 60s --raw 5 7)sh");
+    EXPECT_EQ(ended.out, "1\ncleanup\nredriven\ndeferred\n") << ended.err;
+    // The steps of job 1 do not tell their order, so it runs only once they are gone.
+    EXPECT_TRUE(eventually(
+        [&] { return run("rowq show 1").out.find("steps of rowq 0.11") != std::string::npos; }));
+    session().run("DELETE FROM rowq_promises WHERE scope = 'steps:1'");
+    EXPECT_EQ(run("rowq result --timeout 60s --raw 1 4").out, "first\ndependent\n");
     EXPECT_TRUE(eventually([&] { return run("rowq result 3").out == "revived\n"; }));
 }
 

@@ -1,6 +1,5 @@
 // Results, dependencies and steps of commands and endpoints.
 #include "cli/program_fixture.hpp"
-#include "foundation/platform/system.hpp"
 #include "http/server.hpp"
 
 #include <nlohmann/json.hpp>
@@ -89,20 +88,15 @@ TEST_P(ScriptWorkflows, expire_in_a_queue_without_workers) {
 }
 
 TEST_P(ScriptWorkflows, resume_after_a_failure_waits_and_a_killed_worker) {
-    // The POSIX variant takes the reader of a pipe for a busy branch. It would run the waiting job again
-    // at once, and the kill below would then cost an attempt.
-    const char* const piped =
-        platform::is_linux_variant() ? R"(piped() { "$@" | cat; })" : R"(piped() { "$@"; })";
-    std::ofstream(folder / "flow") << piped << R"sh(
+    std::ofstream(folder / "flow") << R"sh(
         export ROWQ_DB=nowhere: ROWQ_CONFIG=missing
         trap '' TERM
-        for name in a b; do rowq step $name -- sh -c 'echo parallel >>ran' & done; wait
-        for n in 1 2; do rowq step loop printf '%s\0%s%s' $n '' '[-v]' | tr '\0' _; done
-        rowq step flaky -- sh -c 'echo flaky >>ran; exit $((ROWQ_ATTEMPT == 1 ? 42 : 0))' || exit
+        printf 'a\nb\n' | rowq step --each both -- sh -c 'echo parallel >>ran'
+        for n in 1 2; do rowq step --key $n loop printf '%s\0%s%s' $n '' '[-v]' | tr '\0' _; done
+        rowq step flaky -- sh -c 'echo flaky >>ran; [ $(grep -c flaky ran) = 2 ] || exit 42' || exit
         rowq job progress 1/2 halfway || exit
-        who=$(piped timeout 600 sh -c 'rowq job wait-for-event approved; echo $? >>statuses')
-        rowq step slow -- sh -c 'echo slow >>ran; sleep 1' &
-        until grep -q slow ran; do sleep 0.05; done
+        who=$(timeout 600 sh -c 'rowq job wait-for-event approved; echo $? >>statuses')
+        rowq step slow -- sh -c 'echo slow >>ran'
         rowq job sleep nap 200ms; echo $? >>statuses
         rowq job wait-for-event never --timeout 200ms
         echo " $? $who $ROWQ_ATTEMPT"; echo end >>ran)sh";
@@ -118,7 +112,7 @@ TEST_P(ScriptWorkflows, resume_after_a_failure_waits_and_a_killed_worker) {
     expect_exit(0, "printf ada | rowq event send approved - --json", R"("sent":true)");
     expect_exit(0, "rowq event send approved eve", "sent before");
     worker = start_script_worker(options);
-    EXPECT_EQ(expect_exit(0, await_result + job), "1_[-v]2_[-v] 75 ada 2\n");
+    EXPECT_EQ(expect_exit(0, await_result + job), "1_[-v]2_[-v] 75 ada 1\n");
     EXPECT_EQ(lines("ran"), (Lines{"parallel", "parallel", "flaky", "flaky", "slow", "end"}));
     EXPECT_EQ(run("sort -u statuses; grep -c 'snooze\\|failed' log").out, "0\n1\n");
 }
@@ -138,8 +132,8 @@ TEST_P(ScriptWorkflows, await_jobs_and_end_at_a_call_that_fails) {
     expect_fatal("rowq job wait-for-jobs 999", "999");
     expect_fatal("rowq job sleep nap soon", "soon");
     expect_fatal("rowq step big -- yes", "1 MiB");
-    expect_fatal("rowq step outer -- rowq job sleep inner 1s", "cannot contain");
-    expect_fatal("rowq step a -- sleep 600 & rowq step a -- sleep 600", "one name");
+    expect_fatal("rowq step outer -- rowq job sleep inner 1s", "one sequence");
+    expect_fatal("rowq step a -- sleep 600 & rowq step b -- sleep 600", "--each");
     EXPECT_TRUE(lines("went_on").empty());
 
     expect_exit(2, "rowq step a -- true", "rowq work");
@@ -207,66 +201,71 @@ TEST_P(ScriptSteps, stop_at_a_cancel_or_a_timeout_although_they_trap_it) {
 
 TEST_P(ScriptSteps, replay_what_they_have_caught) {
     const auto worker = start_job(R"sh(
-        rowq step charge ./do charge 1 && exec rowq step ship ./do ship
-        rowq step release ./do release$?
-        rowq step killed sh -c './do killed; kill $PPID' || rowq step after ./do after
+        why=$(rowq step charge sh -c './do charge 1 || { echo declined; exit 65; }') && exec rowq step ship ./do ship
+        rowq step release ./do release$?$why
         child=$(rowq step push rowq push --result './do child 1 || exit 65')
         if rowq job wait-for-jobs $child; then rowq step ship ./do ship; else rowq step refund ./do refund; fi
         rowq step repair rowq redrive $child
         rowq job wait-for-jobs $child
         exit 65)sh");
-    expect_end(65, "charge release42 killed after child refund child");
-    expect_exit(0, "rowq show 1", "charge: failed, and the job went on");
+    expect_end(65, "charge release65declined child refund child");
+    expect_exit(0, "rowq show 1", "charge: failed, failed attempts: 1");
     expect_exit(0, "echo charge >ran; rowq redrive 1 --from-step charge", "charge, release");
     expect_end(0, "charge charge ship");
 }
 
-TEST_P(ScriptSteps, in_the_background_are_neither_cut_off_nor_taken_for_a_compensation) {
-    const auto worker = start_job(R"sh(
-        rowq step charge sh -c './do charge; until [ -e slept ]; do sleep 0.05; done' &
-        until [ -e ran ]; do sleep 0.05; done
-        for n in 1 2 3; do rowq job sleep nap 100ms; done; touch slept; wait
-        (until [ -e began ]; do sleep 0.05; done; rowq step a ./do a 1; status=$?; touch ended; exit $status) & a=$!
-        (rowq step first touch began; until [ -e ended ]; do sleep 0.05; done; rowq step b sh -c './do b; sleep 1') &
-        until grep -q b ran; do sleep 0.05; done
-        wait $a)sh");
-    expect_end(0, "charge a b a");
+TEST_P(ScriptSteps, do_not_go_on_after_one_was_killed) {
+    const auto worker = start_job(
+        R"sh(rowq step killed sh -c './do killed 1 || kill $PPID' || rowq step after ./do after)sh");
+    expect_end(0, "killed killed");
 }
 
-TEST_P(ScriptSteps, are_awaited_in_a_slow_branch_but_not_behind_a_pipe) {
+TEST_P(ScriptSteps, run_at_once_and_are_retried_one_by_one) {
     const auto worker = start_job(R"sh(
-        (sleep 0.8; rowq step ask ./do ask) &
-        rowq job wait-for-event reply | cat; wait)sh");
+        meet='touch $0; until [ -e a -a -e b ]; do sleep 0.05; done; echo $0; [ $0 = b ] || ./do a 9'
+        printf 'b\na\n' | rowq --json step --each all sh -c "$meet"
+        echo $?)sh");
+    expect_end(
+        0, "a a a",
+        R"({"name":"b","status":0,"output":"b\n"}
+{"name":"a","status":42,"output":"a\n"}
+65)");
+}
+
+TEST_P(ScriptSteps, declare_what_a_deploy_has_changed) {
+    std::ofstream(folder / "release") << "rowq step fax ./do fax";
+    const auto worker = start_job("set -e; . ./release; rowq job wait-for-event go");
     ASSERT_TRUE(eventually_logs("job 1 is waiting"));
-    expect_exit(0, "grep ask ran && rowq event send reply");
-    expect_end(0, "ask");
+    std::ofstream(folder / "release")
+        << "rowq job removed fax; if rowq job added mail; then rowq step mail ./do mail; fi";
+    expect_exit(0, "rowq event send go");
+    expect_end(0, "fax", "done");
+    expect_exit(0, push_and_wait + "<flow");
+    EXPECT_EQ(ran(), "fax mail");
 }
 
 TEST_P(ScriptSteps, race_and_consume_signals) {
     const auto worker = start_job(R"sh(
         rowq step first ./do $(rowq job wait-for-any verdict --event approved --event rejected)
-        while verdict=$(rowq job wait-for-signal review); [ $verdict != ok ]; do rowq step mail ./do $verdict; done
+        while verdict=$(rowq job wait-for-signal review); [ $verdict != ok ]; do rowq step --key $verdict mail ./do $verdict; done
         rowq job wait-for-event rejected)sh");
     ASSERT_TRUE(eventually_logs("job 1 is waiting"));
     expect_exit(0, "rowq event send rejected; for v in x y ok; do rowq signal 1 review $v; done");
     expect_end(65, "rejected x y", "use a signal");
-    expect_exit(
-        65, push_and_wait + "'rowq job wait-for-event a & rowq job wait-for-event b & wait'",
-        "wait-for-any");
 }
 
-TEST_P(ScriptSteps, retry_and_notice_other_arguments) {
+TEST_P(ScriptSteps, retry_and_notice_other_keys) {
     const auto worker = start_job(R"sh(
         set -e
-        for n in 1 2 3 4 5 6; do rowq step flaky ./do $n 1; done
+        for n in 1 2 3 4 5 6; do rowq step --key $n flaky ./do $n 1; done
         rowq step --max-attempts 5 --backoff 1ms..50ms own ./do x 4
+        rowq job wait-for-event paid --timeout 50ms
         for user in a b c d; do
-            [ -e $user ] || rowq step mail sh -c "[ $user != c ] || ./do once 1 && touch $user"
-        done
-        rowq job wait-for-event paid --timeout 50ms)sh");
-    expect_end(65, "1 1 2 2 3 3 4 4 5 5 6 6 x x x x x once once", "other arguments");
-    expect_exit(65, "rowq redrive 1 --from-step mail && " + await_result + "1", "exit status 75");
-    expect_exit(0, "rowq event send paid && rowq redrive 1 && ls a b c d && " + await_result + "1");
+            [ -e $user ] || rowq step --key $user mail sh -c "[ $user != c ] || ./do once 1 && touch $user"
+        done)sh");
+    expect_end(65, "1 1 2 2 3 3 4 4 5 5 6 6 x x x x x", "exit status 75");
+    expect_exit(65, "rowq event send paid && rowq redrive 1 && " + await_result + "1", "departs");
+    expect_exit(0, "rowq redrive 1 --from-step 'mail[a]' && " + await_result + "1 && ls a b c d");
 }
 
 TEST_P(ScriptSteps, are_cancelled_with_their_children) {

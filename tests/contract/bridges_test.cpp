@@ -1,4 +1,4 @@
-// Pushing jobs inside a SOCI, libpqxx or SQLiteCpp transaction.
+// Pushing jobs inside a SOCI, libpqxx or SQLiteCpp transaction, and steps on a libpqxx connection.
 #if ROWQ_WITH_PQXX && ROWQ_WITH_SQLITECPP && ROWQ_WITH_SOCI
 
 #include "storage/db/mysql/url.hpp"
@@ -8,6 +8,7 @@
 #include <rowq/bridges/pqxx.hpp>
 #include <rowq/bridges/soci.hpp>
 #include <rowq/bridges/sqlitecpp.hpp>
+#include <rowq/rowq.hpp>
 
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <pqxx/pqxx>
@@ -81,6 +82,37 @@ TEST_P(BridgesOfOneDatabase, push_joins_a_libpqxx_or_sqlitecpp_transaction) {
         kept.commit();
     }
     expect_committed();
+}
+
+using BridgesOfPostgres = Bridges;
+ROWQ_CASES(BridgesOfPostgres, cases_where([](const Case& c) {
+               return c.server == Server::postgres;
+           }));
+
+TEST_P(BridgesOfPostgres, a_step_commits_on_a_libpqxx_connection) {
+    session().run("CREATE TABLE ledger (entry text)");
+    pqxx::connection own(url());
+    int attempts = 0;
+    Broker broker = this->broker();
+    const auto table = create_standard_table(broker, {.name = "flows", .claim = strategy()});
+    const auto handler = [&](const std::string& job, const Delivery& delivery) {
+        std::optional<pqxx::work> outer;
+        if (job == "inside a transaction") outer.emplace(own);
+        delivery.set_result(Workflow(delivery).step("debit", own, [&](pqxx::work& transaction) {
+            transaction.exec("INSERT INTO ledger VALUES ('debit')");
+            return ++attempts > 1 ? attempts : throw std::runtime_error("busy");
+        }));
+    };
+    broker.subscribe(table, "q", handler).workers(1).poll_interval(often).backoff(often, often);
+    const auto results = WorkflowClient(broker, table);
+    const auto ids =
+        Publisher<std::string>(broker, table, "q")
+            .push_many({"fine", "inside a transaction"}, {.keep_result = default_keep_result});
+    broker.start();
+    EXPECT_EQ(results.result(ids.at(0), soon).get<int>(), 2);
+    EXPECT_PRED_FORMAT2(
+        testing::IsSubstring, "open transaction", results.result(ids.at(1), soon).error);
+    EXPECT_EQ(session().number("SELECT count(*) FROM ledger"), 1);
 }
 
 }} // namespace rowq::test

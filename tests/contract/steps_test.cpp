@@ -1,9 +1,23 @@
 // Workflow code as a user would write it: caught failures, parallel steps, races, signals and repairs.
 #include "contract/workflow_fixture.hpp"
 #include "support/relay_to.hpp"
+#include "support/step_session.hpp"
 
 #include <future>
+#include <latch>
 #include <list>
+
+namespace rowq::test {
+struct Unencodable {};
+} // namespace rowq::test
+
+template <>
+struct rowq::DefaultCodec<rowq::test::Unencodable> {
+    [[nodiscard]] std::string encode(const test::Unencodable&) const {
+        throw std::runtime_error("not UTF-8");
+    }
+    [[nodiscard]] test::Unencodable decode(std::string_view) const { return {}; }
+};
 
 namespace rowq::test { namespace {
 
@@ -51,6 +65,20 @@ protected:
                 if (note(name) < failures) throw Declined();
             },
             with);
+    }
+    ParallelStep member(Text name, int failures = 0) {
+        return {name, [=, this] {
+                    if (note(name) < failures) throw Declined();
+                    return name;
+                }};
+    }
+    // Returns the steps as "name:state".
+    [[nodiscard]] std::string journal(const Id& job = 1) {
+        std::string text;
+        const auto shown = admin().workflow(job).value();
+        for (const auto& one : shown.steps)
+            text += fmt::format("{}{}:{}", text.empty() ? "" : " ", one.name, one.state);
+        return text;
     }
     void slow_step(Flow flow) {
         flow.step("slow", [&] { note("slow"), gate.wait(); });
@@ -217,11 +245,13 @@ TEST_P(DurableStepsOnLeases, in_a_crowd_notice_each_cancel_takeover_and_earlier_
         for (const auto& job : held) {
             const Workflow flow(job.second);
             ends.push_back(std::async(
-                std::launch::async, [&start, flow, running = flow.begin_step(name)]() mutable {
+                std::launch::async,
+                [&start, flow, name, running = flow.begin_step(name)]() mutable {
                     try {
                         start.wait();
-                        const auto value = running.finish("+");
-                        return flow.step("next", [&] { return value; });
+                        running.finish(0, "+");
+                        const auto value = running.end().at(0).value;
+                        return flow.step("next", [&] { return value; }, {.key = name});
                     } catch (const Interrupted&) {
                         return std::string("-");
                     }
@@ -235,7 +265,8 @@ TEST_P(DurableStepsOnLeases, in_a_crowd_notice_each_cancel_takeover_and_earlier_
     };
     for (const auto& job : held) Workflow(job.second).step("earlier", [] { return "e"; });
     const auto store_first = [&] {
-        session().run("UPDATE rowq_promises SET name = replace(name, 'earlier', 'first')");
+        session().run(
+            "UPDATE rowq_promises SET name = replace(name, ':j0:', ':j1:'), kind = 'first' WHERE kind = 'earlier'");
     };
     EXPECT_EQ(run_all("first", store_first), std::string(jobs, 'e'));
     const auto stop_some = [&] {
@@ -269,9 +300,10 @@ TEST_P(DurableSteps, replay_a_caught_failure_until_a_redrive_names_its_step) {
         [&](Flow flow) {
             step(flow, "reserve");
             try {
-                step(flow, "charge", 1);
+                step(flow, "charge", 1, {.max_attempts = 1});
             } catch (const StepFailed& failure) {
-                EXPECT_TRUE(failure.is<Declined>());
+                EXPECT_EQ(failure.step() + failure.code() + failure.details(), "chargeerrornull");
+                EXPECT_STREQ(failure.what(), "declined");
                 step(flow, "release");
                 flow.wait_for_event("go");
                 throw;
@@ -307,12 +339,13 @@ TEST_P(DurableStepsOnLeases, replay_the_fates_of_jobs_that_were_redriven_since) 
     client->close_job_group("g");
     const auto job = push("x", {.after = {child}, .run_anyway = true});
     run([&](Flow flow) {
+        int number = 0;
         for (const bool succeeded :
              {flow.wait_for_jobs({child}).at(0).state == done,
               flow.wait_for_job_group("g").succeeded(), flow.parents().at(0).state == done,
               flow.wait_for_any("first", {WaitTarget::job(child)}).value().job.value().state ==
                   done})
-            step(flow, succeeded ? "ship" : "refund");
+            step(flow, succeeded ? "ship" : "refund", 0, {.key = std::to_string(++number)});
         flow.wait_for_event("go");
     });
     ASSERT_TRUE(reaches("refund refund refund refund") && becomes(job, JobState::waiting));
@@ -341,45 +374,6 @@ TEST_P(DurableSteps, that_died_of_a_child_or_a_timeout_need_only_a_redrive) {
     EXPECT_EQ(fate(), done);
 }
 
-TEST_P(DurableSteps, in_one_branch_keep_the_job_awake_for_the_sleeps_of_another) {
-    push("x");
-    run([&](Flow flow) {
-        auto charge = std::async(std::launch::async, [&] { slow_step(flow); });
-        EXPECT_TRUE(reaches("slow"));
-        for (int i = 0; i < 3; ++i) flow.sleep("nap", 100ms);
-        gate.open();
-    });
-    EXPECT_EQ(fate(), done);
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
-}
-
-TEST_P(DurableStepsOnLeases, in_a_slow_branch_can_cause_what_another_waits_for) {
-    push("x");
-    run([&](Flow flow) {
-        const auto asking = std::async(std::launch::async, [&] {
-            std::this_thread::sleep_for(600ms); // work outside steps
-            flow.step("ask", [&] { client->send_event("reply"); });
-        });
-        flow.wait_for_event("reply");
-    });
-    EXPECT_EQ(fate(), done);
-}
-
-TEST_P(DurableStepsOnLeases, wake_for_the_wait_of_any_branch) {
-    push("x");
-    client->open_job_group("g");
-    run([&](Flow flow) {
-        auto one = std::async(std::launch::async, [&] { flow.wait_for_job_group("g"); });
-        auto other =
-            std::async(std::launch::async, [&] { flow.wait_for_event("go"), step(flow, "woken"); });
-    });
-    ASSERT_TRUE(becomes(1, JobState::waiting));
-    client->send_event("go");
-    ASSERT_TRUE(reaches("woken") && becomes(1, JobState::waiting));
-    client->close_job_group("g");
-    EXPECT_EQ(fate(), done);
-}
-
 TEST_P(DurableSteps, delay_the_settlement_of_a_handler_that_has_left_them_behind) {
     std::jthread detached;
     push("x");
@@ -400,50 +394,82 @@ TEST_P(DurableSteps, delay_the_settlement_of_a_handler_that_has_left_them_behind
     EXPECT_EQ(trace(), "slow");
 }
 
-TEST_P(DurableSteps, delay_the_settlement_of_an_owned_delivery) {
+TEST_P(DurableSteps, delay_the_settlement_of_an_owned_delivery_which_cannot_succeed_meanwhile) {
     push("x"), push("y");
     Receiver<std::string> receiver(workers.emplace(broker()), table, "q");
-    receiver.options().max_in_flight(2);
+    receiver.options().max_in_flight(2).max_attempts(1);
     workers->start();
     auto first = std::move(receiver.receive(1, soon).at(0).delivery);
     auto running = Workflow(first).begin_step("s");
     first.settle_async(ack());
     receiver.receive(1, soon).at(0).delivery.settle(ack());
     EXPECT_EQ(client->result(1).state, pending);
-    running.finish("");
-    EXPECT_EQ(fate(), done);
+    running.finish(0, "");
+    EXPECT_THROW(running.end(), JobFailure);
+    EXPECT_EQ(value_of(1), "dead: the handler has returned during step \"s\"");
+    EXPECT_EQ(journal(), "s:done");
 }
 
-TEST_P(DurableStepsOnLeases, in_parallel_repeat_only_the_one_that_failed) {
+TEST_P(DurableSteps, in_parallel_are_stored_and_retried_one_by_one) {
     push("x");
     run([&](Flow flow) {
-        std::promise<void> a_has_ended;
-        auto other = std::async(std::launch::async, [&, after_a = a_has_ended.get_future()] {
-            step(flow, "b");
-            gate.open();
-            after_a.wait();
-            step(flow, "c");
-        });
-        gate.wait();
-        auto one = std::async(std::launch::async, [&] { step(flow, "a", 1); });
-        one.wait();
-        a_has_ended.set_value();
-        one.get();
+        const auto results = flow.parallel(
+            "book", {member("c", 1), member("a"), member("b", 3)}, {.concurrency = 1});
+        EXPECT_EQ(results.at(0).get() + results.at(1).get(), "ca");
+        static_cast<void>(results.at(2).get());
     });
+    EXPECT_EQ(value_of(1), "dead: step \"book/b\" failed: declined");
+    EXPECT_EQ(journal(), "book/a:done book/b:failed book/c:done");
+    admin().redrive();
     EXPECT_EQ(fate(), done);
-    EXPECT_EQ(trace(), "b a c a");
+    EXPECT_EQ((std::array{note("a"), note("b"), note("c")}), (std::array{1, 4, 2}));
 }
 
-TEST_P(DurableStepsOnLeases, in_a_new_branch_are_a_compensation) {
+TEST_P(DurableStepsOnLeases, in_parallel_keep_their_bound_and_delay_the_suspension) {
+    std::latch three_at_once(3);
+    std::atomic<int> started = 0;
+    push("x");
     run([&](Flow flow) {
-        try {
-            std::async(std::launch::async, [&] { step(flow, "charge", 1); }).get();
-        } catch (const StepFailed&) {
-            std::async(std::launch::async, [&] { step(flow, "release", 1); }).get();
-        }
+        std::vector<ParallelStep> steps;
+        for (const auto* name : {"a", "b", "c", "d", "e"})
+            steps.emplace_back(name, [&, name = std::string(name)] {
+                if (++started <= 3) three_at_once.arrive_and_wait();
+                if (name == "a") throw Declined();
+                gate.wait();
+            });
+        flow.parallel("all", steps, {.backoff = 1h, .concurrency = 3});
     });
-    EXPECT_EQ(fate(push("x")), done);
-    EXPECT_EQ(trace(), "charge release release");
+    ASSERT_TRUE(eventually([&] { return started == 4; }));
+    EXPECT_EQ(journal(), "all/a:retrying");
+    EXPECT_EQ(count("locked_until IS NOT NULL"), 1);
+    EXPECT_EQ(started, 4);
+    gate.open();
+    EXPECT_TRUE(becomes(1, JobState::retrying));
+    EXPECT_EQ(started, 5);
+}
+
+TEST_P(DurableStepsOnLeases, that_overlap_or_repeat_kill_their_job_whatever_it_catches) {
+    const std::vector<std::pair<std::string, std::function<void(Flow)>>> mistakes{
+        {"one sequence", [&](Flow flow) { flow.step("outer", [&] { step(flow, "inner"); }); }},
+        {"parallel()",
+         [&](Flow flow) {
+             flow.step("outer", [&] {
+                 std::async(std::launch::async, [&] { flow.sleep("inner", 0s); }).wait();
+             });
+         }},
+        {"a key of its own", [&](Flow flow) { flow.step("s", [] {}), step(flow, "s"); }},
+        {"cannot be stored", [&](Flow flow) { flow.step("s", [] { return Unencodable(); }); }},
+        {"must be JSON",
+         [&](Flow flow) { flow.step("s", [] { throw StepFailed("code", "message", "{"); }); }}};
+    for (const auto& [words, mistake] : mistakes) {
+        run([&, &make = mistake](Flow flow) {
+            EXPECT_THROW(make(flow), JobFailure);
+            EXPECT_THROW(step(flow, "next"), JobFailure);
+        });
+        EXPECT_PRED_FORMAT2(testing::IsSubstring, words, value_of(push("x")));
+    }
+    EXPECT_EQ(trace(), "");
+    EXPECT_EQ(count("attempt > 1"), 0);
 }
 
 TEST_P(DurableStepsOnLeases, do_not_go_on_after_compensating_for_an_error_outside_them) {
@@ -457,38 +483,18 @@ TEST_P(DurableStepsOnLeases, do_not_go_on_after_compensating_for_an_error_outsid
             throw;
         }
     });
-    EXPECT_PRED_FORMAT2(testing::IsSubstring, "another path", value_of(push("x")));
+    EXPECT_PRED_FORMAT2(
+        testing::IsSubstring, R"(step "ship" where the journal has step "release")",
+        value_of(push("x")));
     admin().redrive_from_step(1, "reserve");
     EXPECT_EQ(fate(), done);
     EXPECT_EQ(trace(), "reserve release reserve ship");
 }
 
-TEST_P(DurableStepsOnLeases, do_not_skip_a_compensation_because_another_branch_is_past_it) {
-    run([&](Flow flow) {
-        const auto audit = [&] {
-            std::async(std::launch::async, [&] { step(flow, "audit"); }).get();
-        };
-        // A background branch ends after the compensation, but is replayed before it.
-        const bool is_replay = ++runs > 1;
-        if (is_replay) audit();
-        try {
-            step(flow, "reserve");
-            if (!is_replay) throw Declined();
-            step(flow, "ship");
-        } catch (const Declined&) {
-            step(flow, "release");
-            audit();
-            throw;
-        }
-    });
-    EXPECT_PRED_FORMAT2(testing::IsSubstring, "another path", value_of(push("x")));
-    EXPECT_EQ(trace(), "reserve release audit");
-}
-
 TEST_P(DurableStepsOnLeases, with_ever_new_names_renew_no_attempt) {
     run([&](Flow flow) { step(flow, std::to_string(++runs)), throw Declined(); });
     EXPECT_EQ(fate(push("x")), dead);
-    EXPECT_EQ(trace(), "1 2 3");
+    EXPECT_EQ(trace(), "1");
 }
 
 TEST_P(DurableStepsOnLeases, do_not_take_a_pause_for_a_cancel) {
@@ -530,7 +536,7 @@ TEST_P(DurableSteps, consume_each_signal_once_and_in_order) {
     run([&](Flow flow) {
         step(flow, "draft");
         for (std::string verdict; (verdict = flow.wait_for_signal("review").value()) != "approved";)
-            flow.step("mail", [&] { note(verdict); });
+            flow.step("mail", [&] { note(verdict); }, {.key = verdict});
     });
     ASSERT_TRUE(becomes(1, JobState::waiting));
     EXPECT_EQ(admin().explain(1).reasons.at(0).code, "waiting_for_signal");
@@ -558,14 +564,56 @@ TEST_P(DurableStepsOnLeases, do_not_spin_on_an_event) {
 TEST_P(DurableSteps, renew_the_attempts_of_their_job) {
     push("x");
     run([&](Flow flow) {
-        for (const auto* name : {"a", "b", "c", "d", "e", "f"}) step(flow, name, 1);
-        step(flow, "z", 100);
+        for (const auto* name : {"a", "b", "c", "d", "e", "f"}) {
+            bool is_new = false;
+            flow.step(name, [&] { is_new = true; });
+            if (is_new) throw Declined();
+        }
+        note("z");
+        throw Declined();
     });
     EXPECT_EQ(fate(), dead);
-    EXPECT_EQ(trace(), "a a b b c c d d e e f f z z z");
+    EXPECT_EQ(trace(), "z z");
     admin().redrive();
     EXPECT_EQ(fate(), dead);
-    EXPECT_EQ(note("z"), 6);
+    EXPECT_EQ(note("z"), 5);
+}
+
+TEST_P(DurableSteps, are_retried_like_their_job_and_a_redrive_tries_the_last_one_again) {
+    push("x");
+    run([&](Flow flow) {
+        step(flow, "a", 2);
+        step(flow, "b", 4);
+    });
+    EXPECT_EQ(value_of(1), "dead: step \"b\" failed: declined");
+    EXPECT_EQ(trace(), "a a a b b b");
+    EXPECT_EQ(count("attempt <= 2"), 1) << "those were not attempts of the job";
+    EXPECT_PRED_FORMAT2(
+        testing::IsNotSubstring, "--from-step", admin().explain(1).reasons.at(0).fix);
+    admin().redrive();
+    EXPECT_EQ(fate(), done);
+    EXPECT_EQ(trace(), "a a a b b b b b");
+}
+
+TEST_P(DurableSteps, that_fail_show_in_the_history_the_error_groups_and_the_events) {
+    push("x");
+    run([&](Flow flow) {
+        try {
+            step(flow, "a", 2, {.max_attempts = 2});
+        } catch (const StepFailed&) {
+            step(flow, "b", 1, {.backoff = 1h});
+        }
+    });
+    const auto failed_runs = [&] {
+        return admin().history({.filter = {.outcomes = {RunOutcome::failed}}}).runs;
+    };
+    ASSERT_TRUE(eventually([&] { return failed_runs().size() == 3; }));
+    EXPECT_EQ(failed_runs().back().error, "step \"a\" failed: declined");
+    EXPECT_EQ(recorder->count(Event::Kind::failed), 3U);
+    EXPECT_EQ(admin().error_groups().at(0).summary, "step \"b\" failed: declined");
+    EXPECT_EQ(admin().error_groups().at(0).retrying.value, 1);
+    EXPECT_EQ(admin().retry_now({.ids = {1}}), 1);
+    EXPECT_EQ(fate(), done);
 }
 
 TEST_P(DurableSteps, have_their_own_attempts_and_hold_no_worker_between_them) {
@@ -573,47 +621,175 @@ TEST_P(DurableSteps, have_their_own_attempts_and_hold_no_worker_between_them) {
     run(
         [&](Flow flow) {
             step(flow, "a", 2, {.max_attempts = 3, .backoff = 100ms});
-            EXPECT_THROW(step(flow, "b", 5, {.max_attempts = 2, .backoff = 0s}), StepFailed);
+            try {
+                step(flow, "b", 5, {.max_attempts = 2, .backoff = 0s});
+            } catch (const StepFailed& failure) {
+                EXPECT_EQ(failure.step(), "b");
+            }
             const auto hopeless = [&] {
-                throw JobFailure(std::to_string(note("c")), dead_letter());
+                throw StepFailed("declined", std::to_string(note("c")), R"({"month": 3})");
             };
-            EXPECT_THROW(flow.step("c", hopeless, {.max_attempts = 5}), StepFailed);
+            try {
+                flow.step("c", hopeless, {.max_attempts = 5});
+            } catch (const StepFailed& failure) {
+                EXPECT_EQ(failure.code() + failure.details(), R"(declined{"month": 3})");
+            }
+            const auto polls = [&] {
+                if (note("p") < 2) throw JobFailure("not yet", snooze(1ms));
+            };
+            flow.step("p", polls);
             step(flow, "d", 1, {.max_attempts = 2, .backoff = 1h});
         },
         1);
-    ASSERT_TRUE(reaches("a a a b b c d") && becomes(1, JobState::waiting));
-    EXPECT_EQ(admin().workflow(1).value().steps.back().state, "retrying");
+    ASSERT_TRUE(reaches("a a a b b c p p p d") && becomes(1, JobState::retrying));
+    EXPECT_TRUE(
+        eventually([&] { return journal() == "a:done b:failed c:failed p:done d:retrying"; }));
 }
 
-TEST_P(DurableStepsOnLeases, never_return_the_value_for_other_arguments) {
+TEST_P(DurableStepsOnLeases, in_a_loop_never_return_the_value_of_another_key) {
     std::string unmailed = "abcde";
     run([&](Flow flow) {
         for (const char user : std::string(unmailed)) try {
                 const auto mail = [&] {
                     note({user}) == 0 && user == 'c' ? throw Declined() : unmailed.erase(0, 1);
                 };
-                flow.step("mail", mail, {.arguments = {user}});
-            } catch (const StepFailed&) {
-                throw;
+                flow.step("mail", mail, {.key = {user}});
             } catch (...) {
                 continue;
             }
     });
-    EXPECT_PRED_FORMAT2(testing::IsSubstring, "other arguments", value_of(push("x")));
-    admin().redrive_from_step(1, "mail");
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "departs", value_of(push("x")));
+    admin().redrive_from_step(1, "mail[a]");
     EXPECT_EQ(fate(), done);
     EXPECT_EQ(trace(), "a b c c d e");
+}
+
+TEST_P(DurableStepsOnLeases, lose_nothing_if_a_change_is_declared_late) {
+    const auto release = [&](int number) {
+        return [this, number](Flow flow) {
+            step(flow, "first");
+            if (number == 1) step(flow, "fax");
+            if (number == 4) flow.removed("fax");
+            if (number == 2 || (number > 2 && flow.added("check"))) step(flow, "check");
+            flow.wait_for_event("go");
+            if (number > 1 && flow.added("last")) step(flow, "last");
+        };
+    };
+    push("old");
+    run(release(1));
+    ASSERT_TRUE(becomes(1, JobState::waiting));
+    workers.reset();
+    client->send_event("go");
+    for (const int forgetful : {2, 3}) {
+        run(release(forgetful));
+        EXPECT_PRED_FORMAT2(testing::IsSubstring, "the journal has step \"fax\"", value_of(1));
+        workers.reset();
+        admin().redrive();
+    }
+    run(release(4));
+    EXPECT_EQ(fate(), done);
+    EXPECT_EQ(fate(push("new")), done);
+    EXPECT_EQ(trace(), "first fax last first check last");
+}
+
+TEST_P(DurableStepsOnLeases, fail_a_replay_that_ends_before_the_last) {
+    run([&](Flow flow) {
+        step(flow, "a");
+        if (++runs == 2) return;
+        step(flow, "b", 1);
+    });
+    EXPECT_EQ(fate(push("x")), done);
+    EXPECT_EQ(trace(), "a b b");
+    EXPECT_EQ(runs, 3);
+}
+
+TEST_P(DurableStepsOnLeases, that_break_a_rule_fail_in_a_test_broker) {
+    rowq::TestDatabase own(database().url());
+    TestBroker testing(own, options());
+    table = create_standard_table(testing);
+    const auto handler = [&](Text, const Delivery& delivery) {
+        if (!broken) return;
+        Workflow(delivery).step("pay", [&] { broken = false; });
+    };
+    testing.subscribe(table, "q", handler).max_attempts(1);
+    Publisher<std::string> jobs(testing, table, "q");
+    for (const bool replays : {true, false}) {
+        broken = true;
+        testing.replay_after_steps(replays);
+        jobs.push("x");
+        testing.wait_until_quiet(soon);
+        EXPECT_EQ(testing.calls().back().outcome, replays ? dead_letter() : ack());
+    }
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "ends before step", testing.calls().at(1).error);
+}
+
+TEST_P(DurableStepsOnLeases, show_a_signal_that_came_too_late_as_unread) {
+    push("x");
+    run([&](Flow flow) { flow.step("last", [&] { client->send_signal(1, "amend", "size"); }); });
+    EXPECT_EQ(fate(), done);
+    EXPECT_EQ(journal(), "last:done amend:unread");
+}
+
+TEST_P(DurableSteps, commit_with_the_writes_on_a_connection_of_the_application) {
+    StepSession own(database().connect());
+    const std::string binary("\0\xff'%\\", 5);
+    push("x");
+    run([&](Flow flow) {
+        for (const std::string name : {"debit", "credit"}) {
+            const auto write = [&](StepSession& in) {
+                in.execute("INSERT INTO ledger VALUES (" + literal(name) + ")");
+                if (note(name) == 0 && name == "credit") throw Declined();
+                return binary;
+            };
+            EXPECT_EQ(flow.step(name, own, write), binary);
+        }
+    });
+    EXPECT_EQ(fate(), done);
+    EXPECT_EQ(trace(), "debit credit credit");
+    EXPECT_EQ(rows("ledger"), 2);
+}
+
+TEST_P(DurableStepsOnLeases, refuse_a_connection_on_which_they_could_not_commit_once) {
+    const auto other = make_database(GetParam().server);
+    StepSession own(database().connect()), foreign(other->connect());
+    const auto refusal = [&](StepSession& on, const char* statement) {
+        run([&, statement](Flow flow) {
+            flow.step("s", on, [&] { note("ran"), on.execute(statement); });
+        });
+        return value_of(push("x"));
+    };
+    own.begin();
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "open transaction", refusal(own, "SELECT 1"));
+    own.rollback();
+    EXPECT_PRED_FORMAT2(
+        testing::IsSubstring, sqlite() ? "no such table" : "queue's database",
+        refusal(foreign, "SELECT 1"));
+    EXPECT_EQ(trace(), "");
+}
+
+TEST_P(DurableStepsOnLeases, notice_a_function_that_ends_their_transaction) {
+    StepSession own(database().connect());
+    for (const auto& [statement, words] :
+         {std::pair("COMMIT", "has committed"), std::pair("ROLLBACK", "has rolled back")}) {
+        run([&, end = statement](Flow flow) {
+            flow.step("s", own, [&] { note(end), own.execute(end); });
+        });
+        EXPECT_PRED_FORMAT2(testing::IsSubstring, words, value_of(push("x")));
+    }
+    admin().redrive({.ids = {1}});
+    EXPECT_EQ(fate(), dead);
+    EXPECT_EQ(trace(), "COMMIT ROLLBACK");
 }
 
 TEST_P(DurableStepsOnLeases, do_not_pass_an_error_of_the_database_off_as_their_failure) {
     session().run(
         sqlite()
-            ? "CREATE TRIGGER no BEFORE INSERT ON rowq_promises WHEN new.name LIKE '%charge' BEGIN SELECT RAISE(ABORT, 'no'); END"
-            : "ALTER TABLE rowq_promises ADD CHECK (name NOT LIKE '%charge')");
+            ? "CREATE TRIGGER no BEFORE INSERT ON rowq_promises WHEN new.kind = 'charge' BEGIN SELECT RAISE(ABORT, 'no'); END"
+            : "ALTER TABLE rowq_promises ADD CHECK (kind <> 'charge')");
     run(
         [&](Flow flow) {
             try {
-                flow.begin_step("charge").finish("");
+                flow.step("charge", [] {});
             } catch (const std::exception&) {
                 step(flow, "release");
             }

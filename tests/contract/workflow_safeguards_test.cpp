@@ -5,7 +5,10 @@
 #include "contract/workflow_fixture.hpp"
 #include "features/workflow/retention.hpp"
 #include "features/workflow/wake_pass.hpp"
+#include "storage/sql/workflow/promises.hpp"
+#include "storage/sql/workflow/waits.hpp"
 #include "storage/sql/workflow/wakeups.hpp"
+#include "support/step_session.hpp"
 
 #include <future>
 #include <list>
@@ -86,7 +89,14 @@ protected:
         return Workflow(job).step(
             name, [&] { return value; }, with);
     }
-    static void fail(Step running) { EXPECT_FALSE(running.fail({JobFailure("declined"), ""})); }
+    static std::string finish_step(StepCall running, Text value = "") {
+        running.finish(0, value);
+        return running.end().at(0).value;
+    }
+    static void fail_step(StepCall running, Outcome outcome = dead_letter()) {
+        running.fail(0, {"declined", ""}, outcome);
+        running.end();
+    }
 
     // Returns a store whose clock is `ahead`.
     Store store(std::chrono::hours ahead = 0h) {
@@ -240,7 +250,7 @@ TEST_P(WorkflowSafeguards, a_released_lease_stops_the_step_after_a_failure_or_a_
         try {
             Workflow(job).step("first", [&](Tx& tx) {
                 session().run("UPDATE jobs SET locked_until = NULL, queue = 'elsewhere'");
-                if (fails) throw std::runtime_error("declined");
+                if (fails) throw StepFailed("declined", "");
                 tx.run("INSERT INTO ledger VALUES ('x')");
             });
         } catch (const StepFailed&) {
@@ -255,89 +265,101 @@ TEST_P(WorkflowSafeguards, a_stale_worker_does_not_act_on_a_failure_where_its_su
     auto charge = Workflow(stale).begin_step("charge");
     const auto successor = take_over();
     step(successor, "charge");
-    fail(std::move(charge));
+    EXPECT_THROW(fail_step(std::move(charge)), Interrupted);
     EXPECT_THROW(Workflow(stale).sleep("before the refund", 0s), Interrupted);
-    EXPECT_THROW(Workflow(stale).sleep("once more", 0s), Interrupted);
 }
 
-TEST_P(
-    WorkflowSafeguards, a_stale_worker_adopts_neither_a_failure_nor_a_value_for_other_arguments) {
-    const auto stale = take_new();
-    auto charge = Workflow(stale).begin_step("charge");
-    auto mail = Workflow(stale).begin_step("mail", {.arguments = "a"});
-    const auto successor = take_over();
-    fail(Workflow(successor).begin_step("charge"));
-    step(successor, "mail", "sent", {.arguments = "b"});
-    EXPECT_THROW(charge.finish("paid"), Interrupted);
-    EXPECT_THROW(mail.finish("sent"), Interrupted);
+TEST_P(WorkflowSafeguards, a_stale_worker_adopts_neither_a_failure_nor_the_value_of_another_step) {
+    for (const bool fails : {true, false}) {
+        session().run("DELETE FROM jobs");
+        const auto stale = take_new();
+        auto charge = Workflow(stale).begin_step("charge");
+        const auto successor = take_over();
+        if (fails) fail_step(Workflow(successor).begin_step("charge"));
+        if (!fails) step(successor, "charge", "", {.key = "other"});
+        EXPECT_THROW(finish_step(std::move(charge), "paid"), Interrupted);
+    }
 }
 
 TEST_P(WorkflowSafeguards, two_retries_of_a_step_agree_on_the_first_value) {
     auto first = take_new();
-    fail(Workflow(first).begin_step("charge"));
-    first.settle(retry());
+    EXPECT_THROW(fail_step(Workflow(first).begin_step("charge"), retry()), Suspended);
+    first.settle(ack());
     const auto stale = take();
     auto charge = Workflow(stale).begin_step("charge");
     const auto successor = take_over();
     step(successor, "charge", "early");
-    EXPECT_EQ(charge.finish("late"), "early");
+    EXPECT_EQ(finish_step(std::move(charge), "late"), "early");
 }
 
-TEST_P(WorkflowSafeguards, an_abandoned_step_does_not_run_again_once_the_job_has_gone_on) {
-    const auto job = take_new();
+TEST_P(WorkflowSafeguards, no_run_goes_on_after_it_has_abandoned_a_step) {
+    auto job = take_new();
     static_cast<void>(Workflow(job).begin_step("charge"));
-    step(job, "release");
-    EXPECT_THROW(step(take_over(), "charge"), StepFailed);
+    EXPECT_THROW(step(job, "release"), JobFailure);
+    job.settle(ack());
+    EXPECT_EQ(step(take(), "charge", "retried"), "retried");
 }
 
-TEST_P(WorkflowSafeguards, a_failure_that_a_parallel_branch_has_stored_is_retried_after_a_crash) {
-    const auto crashed = take_new();
-    fail(Workflow(crashed).in_branch({.id = 1, .follows_failures_up_to = 0}).begin_step("a"));
-    Workflow(crashed).in_branch({.id = 2, .follows_failures_up_to = 0}).step("b", [] {});
-    auto replay = take_over();
-    EXPECT_THROW(step(replay, "a"), StepFailed);
-    replay.settle(retry());
-    EXPECT_EQ(step(take(), "a", "retried"), "retried");
+TEST_P(WorkflowSafeguards, a_redrive_repeats_no_failed_step_after_an_unstored_compensation) {
+    auto job = take_new();
+    fail_step(Workflow(job).begin_step("charge"));
+    EXPECT_THROW(step(job, "release", std::string(max_value_bytes + 1, 'x')), JobFailure);
+    job.settle(ack());
+    admin().redrive();
+    EXPECT_THROW(step(take(), "charge"), StepFailed);
 }
 
-// On SQLite, the failure cannot be stored until the step's transaction has ended.
-TEST_P(WorkflowSafeguards, a_step_commits_while_a_parallel_branch_waits_to_store_a_failure) {
-    const auto job = take_new();
-    const auto charge = std::make_shared<CallProgress>();
-    const auto in_branch = [&](std::uint64_t id, std::shared_ptr<CallProgress> progress = {}) {
-        return Workflow(job).in_branch(
-            {.id = id, .follows_failures_up_to = 0, .progress = std::move(progress)});
+TEST_P(WorkflowSafeguards, no_parallel_step_starts_after_its_job_was_settled) {
+    auto job = take_new();
+    const std::vector<ParallelStep> steps{
+        {"settles", [&] { job.settle(retry()); }}, {"next", [&] { ++runs; }}};
+    EXPECT_THROW(Workflow(job).parallel("both", steps, {.concurrency = 1}), Interrupted);
+    EXPECT_EQ(runs, 0);
+}
+
+TEST_P(WorkflowSafeguards, the_retries_of_a_step_use_no_attempt_that_is_counted_in_memory) {
+    create_table(database(), "plain");
+    insert(session(), {}, "plain");
+    const auto handler = [&](Text, const Delivery& job) {
+        const auto flaky = [&] { return ++runs > 4 ? "" : throw std::runtime_error("busy"); };
+        Workflow(job).step("s", flaky, {.max_attempts = 5});
     };
-    auto charging = in_branch(1, charge).begin_step("charge");
-    std::future<void> compensation;
-    in_branch(2).step("write", [&](Tx& tx) {
-        tx.run("SELECT 1");
-        compensation = std::async(std::launch::async, [&] {
-            fail(std::move(charging));
-            in_branch(1).step("release", [] {});
-        });
-        EXPECT_TRUE(eventually([&] { return charge->position > 0 && !charge->has_open_failure; }));
-    });
-    EXPECT_NO_THROW(compensation.get());
+    workers.emplace(broker())
+        .subscribe(bare("plain"), "q", handler)
+        .poll_interval(often)
+        .dead_letter("dead")
+        .max_attempts(2)
+        .backoff(1ms, 1ms);
+    workers->start();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
 }
 
-TEST_P(WorkflowSafeguards, a_quick_failure_gives_its_sibling_branches_time_to_start) {
-    const auto job = take_new();
-    const auto start = std::chrono::steady_clock::now();
-    fail(Workflow(job).in_branch({.id = 1}).begin_step("a"));
-    EXPECT_GE(std::chrono::steady_clock::now() - start, 250ms);
+TEST_P(WorkflowSafeguards, a_stale_worker_cannot_commit_on_the_connection_of_the_application) {
+    StepSession own(database().connect());
+    const auto stale = take_new();
+    auto charge = Workflow(stale).begin_step("charge");
+    const auto statements = charge.first_statements();
+    const auto successor = take_over();
+    Workflow(successor).step("charge", own, [] {});
+    const auto has_row = [&](const StepStatement& one) {
+        return own.execute(one.sql) || !one.needs_row;
+    };
+    EXPECT_FALSE(std::ranges::all_of(statements, has_row));
+    charge.end_transaction();
+    EXPECT_THROW(charge.end(), Interrupted);
 }
 
-TEST_P(WorkflowSafeguards, a_retry_of_the_job_gives_a_step_all_its_attempts_again) {
-    push("x");
-    for (const int expected : {2, 4}) {
-        auto job = take();
-        const auto charge = [&] { throw std::runtime_error(std::to_string(++runs)); };
-        EXPECT_THROW(
-            Workflow(job).step("s", charge, {.max_attempts = 2, .backoff = 0s}), StepFailed);
-        job.settle(retry());
-        EXPECT_EQ(runs, expected);
-    }
+TEST_P(WorkflowSafeguards, a_commit_whose_reply_is_lost_is_no_failure_of_its_step) {
+    struct Lossy : StepSession {
+        using StepSession::StepSession;
+        void commit() override { StepSession::commit(), throw std::runtime_error("lost"); }
+    } own(database().connect());
+    const auto charge = [&] { return own.execute("INSERT INTO ledger VALUES ('x')"), "paid"; };
+    auto job = take_new();
+    EXPECT_THROW(Workflow(job).step("charge", own, charge, {.max_attempts = 1}), Interrupted);
+    job.settle(ack());
+    EXPECT_EQ(Workflow(take()).step("charge", own, charge), "paid");
+    EXPECT_EQ(rows("ledger"), 1);
 }
 
 TEST_P(WorkflowSafeguards, progress_in_the_last_attempt_survives_a_crash_or_a_failure) {
@@ -367,17 +389,14 @@ TEST_P(WorkflowSafeguards, a_successor_adopts_the_value_of_a_stale_worker_that_f
     auto early = Workflow(stale).begin_step("charge");
     const auto successor = take_over();
     auto late = Workflow(successor).begin_step("charge");
-    early.finish("early");
-    EXPECT_EQ(late.finish("late"), "early");
+    finish_step(std::move(early), "early");
+    EXPECT_EQ(finish_step(std::move(late), "late"), "early");
 }
 
 TEST_P(WorkflowSafeguards, a_job_dies_of_a_step_that_could_not_be_replayed) {
     const std::string huge(max_value_bytes + 1, 'x');
     const std::vector<std::function<void(const Workflow&)>> mistakes{
-        [](const Workflow& flow) {
-            flow.begin_step("twice").finish(flow.begin_step("twice").finish(""));
-        },
-        [&](const Workflow& flow) { flow.begin_step("s").finish(huge); },
+        [&](const Workflow& flow) { finish_step(flow.begin_step("s"), huge); },
         [&](const Workflow& flow) {
             flow.step("s", [&](Tx& tx) { return tx.run("DELETE FROM ledger"), huge; });
         }};
@@ -400,10 +419,10 @@ TEST_P(WorkflowSafeguards, a_job_stays_claimed_for_its_step_when_it_is_settled_o
     auto settled = take_new();
     auto first = Workflow(settled).begin_step("s");
     auto second = Workflow(take_new()).begin_step("s");
-    const auto settling = std::async(std::launch::async, [&] { settled.settle(ack()); });
+    const auto settling = std::async(std::launch::async, [&] { settled.settle(drop()); });
     take_new().settle(ack()); // a later settlement overtakes both
     EXPECT_EQ(count("locked_until IS NOT NULL"), 2);
-    first.finish(""), second.finish("");
+    finish_step(std::move(first)), finish_step(std::move(second));
     EXPECT_TRUE(eventually([&] { return count("locked_until IS NOT NULL") == 0; }));
 }
 
@@ -417,9 +436,8 @@ TEST_P(WorkflowSafeguards, ids_that_may_return_allow_no_steps_or_deadlines) {
     });
     session().run("INSERT INTO chosen VALUES (1, 'q', '{}', 'x', '2020-01-01 00:00:00.000000')");
     auto direct = store();
-    const detail::workflow::StepName earlier_await{
-        .type = detail::workflow::StepName::Type::job_group, .name = "g"};
-    direct.write(direct.store_record("1", {earlier_await}));
+    direct.write(
+        direct.store_record("1", {.call = {detail::workflow::CallName::Type::job_group, "g"}}));
     workers.emplace(broker()).subscribe(table, "q", [&](Text, const Delivery& job) {
         expect_error(ErrorCode::invalid_config, "created_at", [&] { step(job, "s"); });
         expect_error(
@@ -446,14 +464,14 @@ TEST_P(WorkflowSafeguards, the_tx_of_a_stale_worker_rolls_back_while_its_success
 
 TEST_P(WorkflowSafeguards, a_step_fails_although_it_swallows_an_error_of_its_tx) {
     const auto swallow = [](Tx& tx) { EXPECT_THROW(tx.run("DELETE FROM missing"), Error); };
-    EXPECT_THROW(Workflow(take_new()).step("s", swallow), StepFailed);
+    EXPECT_THROW(Workflow(take_new()).step("s", swallow, {.max_attempts = 1}), StepFailed);
 }
 
-TEST_P(WorkflowSafeguards, a_halted_run_neither_retries_a_step_nor_records_it_as_abandoned) {
+TEST_P(WorkflowSafeguards, a_halted_run_records_no_failure_of_a_step) {
     auto job = take_new();
     auto charge = Workflow(job).begin_step("charge", {.max_attempts = 2, .backoff = 0s});
     Workflow(job).halt(JobFailure("out of memory"));
-    EXPECT_THROW(fail(std::move(charge)), JobFailure);
+    EXPECT_THROW(fail_step(std::move(charge)), JobFailure);
     job.settle(ack());
     EXPECT_EQ(promises("steps:1"), 0);
 }
@@ -517,23 +535,23 @@ TEST_P(WorkflowSafeguards, a_job_without_a_due_time_cannot_wait) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
 }
 
-TEST_P(WorkflowSafeguards, a_batch_cannot_wait) {
+TEST_P(WorkflowSafeguards, a_batch_has_neither_steps_nor_waits) {
     work([&](std::span<const std::string>, std::span<const Delivery> batch) {
         expect_error(
             ErrorCode::invalid_config, "batch", [&] { Workflow(batch[0]).sleep("s", 0s); });
-        expect_error(ErrorCode::invalid_config, "batch", [&] {
-            step(batch[0], "s", "", {.max_attempts = 2});
-        });
+        expect_error(ErrorCode::invalid_config, "batch", [&] { step(batch[0], "s"); });
     });
     EXPECT_EQ(client->result(push("x"), soon).state, done);
 }
 
 TEST_P(WorkflowSafeguards, an_event_after_the_timeout_loses_however_late_the_worker_looks) {
     const auto crashed = take_new();
-    EXPECT_FALSE(Workflow(crashed).wait_for_event("paid", 0s));
+    EXPECT_THROW(Workflow(crashed).wait_for_event("paid", 1h), Suspended);
+    session().run(
+        "UPDATE rowq_promises SET dead_letter = 'e 1 0 1' WHERE kind = 'paid'"); // in 1970
     const auto job = take_over();
     client->send_event("paid");
-    EXPECT_FALSE(Workflow(job).wait_for_event("paid", 0s));
+    EXPECT_FALSE(Workflow(job).wait_for_event("paid", 1h));
 }
 
 TEST_P(WorkflowSafeguards, a_race_neither_spins_on_its_winner_nor_replays_it_for_other_targets) {
@@ -554,6 +572,7 @@ TEST_P(WorkflowSafeguards, signals_keep_their_job_and_their_order_and_a_stale_wo
     const auto stale = take();
     step(stale, "loads the records");
     const auto successor = take_over();
+    step(successor, "loads the records");
     EXPECT_EQ(Workflow(successor).wait_for_signal("s"), "first");
     EXPECT_EQ(Workflow(stale).wait_for_signal("s"), "first");
     EXPECT_EQ(Workflow(successor).wait_for_signal("s"), "second");
@@ -584,17 +603,19 @@ TEST_P(WorkflowLocks, a_signal_that_another_wait_is_consuming_is_not_received_tw
 TEST_P(WorkflowSafeguards, a_redrive_from_a_step_keeps_parallel_steps_and_the_order_of_signals) {
     auto job = take_new();
     for (const auto* value : {"first", "second"}) client->send_signal(1, "s", value);
-    auto parallel = Workflow(job).begin_step("parallel");
-    step(job, "charge");
-    parallel.finish("");
+    Workflow(job).parallel("pay", {{"charge", [] {}}, {"reserve", [] {}}});
     Workflow(job).wait_for_any("race", {WaitTarget::signal("s")});
     EXPECT_THROW(Workflow(job).sleep("nap", 1h), Suspended);
     job.settle(ack());
     admin().cancel(1);
     EXPECT_EQ(
-        admin().redrive_from_step(1, "charge"),
-        (std::vector<std::string>{"charge", "race", "nap"}));
-    EXPECT_EQ(Workflow(take()).wait_for_signal("s"), "first");
+        admin().redrive_from_step(1, "pay/charge"),
+        (std::vector<std::string>{"pay/charge", "race", "nap"}));
+    const auto again = take();
+    const auto count_run = [&] { ++runs; };
+    Workflow(again).parallel("pay", {{"charge", count_run}, {"reserve", count_run}});
+    EXPECT_EQ(runs, 1);
+    EXPECT_EQ(Workflow(again).wait_for_signal("s"), "first");
 }
 
 TEST_P(WorkflowSafeguards, a_cancel_with_children_spares_a_parent_and_the_heir_of_a_childs_id) {
@@ -625,23 +646,25 @@ TEST_P(WorkflowSafeguards, a_race_for_a_job_that_is_ordered_behind_is_refused) {
 }
 
 TEST_P(WorkflowSafeguards, an_await_returns_no_pending_job_after_a_redrive_at_any_moment) {
-    const auto job = take_new();
     const auto child = push("child", {.delay = 1h, .job_group = "g"});
     client->close_job_group("g");
-    std::stop_source never_suspend;
-    never_suspend.request_stop();
-    const auto flow = Workflow(job).in_branch({.stop = never_suspend.get_token()});
+    session().run("UPDATE jobs SET queue = 'elsewhere'");
+    Delivery job;
     const auto await_both = [&] {
         try {
-            EXPECT_NE(flow.wait_for_jobs({child}).at(0).state, pending);
-            EXPECT_TRUE(flow.wait_for_job_group("g").complete());
-        } catch (const Interrupted&) {
-            return; // it would have waited
+            EXPECT_NE(Workflow(job).wait_for_jobs({child}).at(0).state, pending);
+            EXPECT_TRUE(Workflow(job).wait_for_job_group("g").complete());
+        } catch (const Suspended&) {
+            return;
         }
     };
     int nth = 0;
-    do admin().cancel(child);
-    while (interrupt(++nth, await_both, [&] { admin().redrive({.ids = {child}}); }));
+    do {
+        if (job) job.settle(drop());
+        session().run("DELETE FROM jobs WHERE queue = 'q'");
+        job = take_new();
+        admin().cancel(child);
+    } while (interrupt(++nth, await_both, [&] { admin().redrive({.ids = {child}}); }));
 }
 
 TEST_P(WorkflowSafeguards, a_dependent_does_not_start_if_its_waits_cannot_be_read) {
@@ -666,7 +689,7 @@ TEST_P(WorkflowLocks, an_uncommitted_push_keeps_its_parents_from_retention) {
         if (ends_first) finish(parent);
         session().run(
             "UPDATE rowq_promises SET check_us = check_us * 2 WHERE scope <> " + literal(owner));
-        Workflow(job).step("push", [&](Tx& tx) {
+        Workflow(job).step("push after " + owner, [&](Tx& tx) {
             publisher->push(tx, "child", {.delay = 1h, .after = {parent}});
             if (!ends_first) finish(parent);
             // MySQL locks only a parent that has ended. Its retention waits for the push, and gives up.
@@ -755,8 +778,9 @@ TEST_P(WorkflowSafeguards, retention_keeps_a_young_result_and_all_that_a_dead_jo
     job.settle(dead_letter());
     client->send_signal(3, "s");
     prune();
-    for (const auto* owner : {"job:1", "job:2", "job:3", "steps:3", "signal:%", "event:go"})
+    for (const auto* owner : {"job:1", "job:2", "job:3", "signal:%", "event:go"})
         EXPECT_EQ(promises(owner), 1) << owner;
+    EXPECT_EQ(promises("steps:3"), 2);
 }
 
 TEST_P(WorkflowSafeguards, retention_leaves_alone_what_has_changed_since_it_was_read) {
@@ -766,10 +790,12 @@ TEST_P(WorkflowSafeguards, retention_leaves_alone_what_has_changed_since_it_was_
     auto wait = Reader(direct).waits_and_jobs({"2"}).waits.at("2").at(0);
     --wait.version, wait.check_at -= 1h;
     const std::vector changes{
-        direct.bound(statements.remove(wait)), direct.bound(statements.postpone(wait, {})),
+        direct.bound(detail::sql::remove_wait(statements, wait)),
+        direct.bound(detail::sql::postpone_wait(statements, wait, {})),
+        direct.bound(detail::sql::postpone_ended_waits(
+            statements, {&wait.job, 1}, detail::workflow::never_checked, {})),
         direct.bound(
-            statements.postpone_ended_waits({&wait.job, 1}, detail::workflow::never_checked, {})),
-        direct.bound(statements.remove(detail::sql::Promise{.owner = "job:2"}))};
+            detail::sql::remove_promise(statements, detail::sql::Promise{.owner = "job:2"}))};
     for (const auto& result : direct.write(changes)) EXPECT_EQ(result.affected, 0U);
 }
 
@@ -981,7 +1007,7 @@ TEST_P(WorkflowLocks, the_resolver_comes_back_for_a_job_with_a_locked_result) {
     EXPECT_TRUE(eventually([&] { return rows("rowq_wakeups WHERE due_us > 1") > 0; }));
 }
 
-TEST_P(WorkflowSafeguards, a_pending_group_does_not_hold_up_the_wait_of_another_branch) {
+TEST_P(WorkflowSafeguards, a_pending_group_does_not_hold_up_a_wait_for_the_first_of_several) {
     push("member", {.job_group = "g"});
     const auto awaited = push("awaited"),
                job = push("x", {.after = {awaited}, .after_job_group = "g"});

@@ -314,10 +314,11 @@ TEST_P(Workflows, a_new_release_resumes_with_the_same_steps_and_timeouts) {
     const auto release = [&](bool is_new) {
         return [this, is_new](Text, const Delivery& delivery) {
             const Workflow flow(delivery);
-            std::string seen = is_new ? flow.step("added", [] { return "new"; }) : "";
+            std::string seen = is_new && flow.added("check") ? "checked" : "";
             for (int i = 0; i < 3; ++i) {
                 seen += flow.wait_for_event("reply", 100ms).value_or("-");
-                seen += std::to_string(flow.step("remind", [&] { return ++runs; }));
+                seen += std::to_string(
+                    flow.step("remind", [&] { return ++runs; }, {.key = std::to_string(i)}));
             }
             flow.wait_for_event("deployed");
             return seen + flow.wait_for_event("reply", 0s).value_or("-");
@@ -331,7 +332,7 @@ TEST_P(Workflows, a_new_release_resumes_with_the_same_steps_and_timeouts) {
     client->send_event("deployed");
     EXPECT_TRUE(becomes(id, JobState::due)); // without any worker
     work(release(true));
-    EXPECT_EQ(value_of(id), "new-1-2-3late");
+    EXPECT_EQ(value_of(id), "-1-2-3late");
 }
 
 TEST_P(Workflows, a_sleep_suspends_its_job_even_if_the_handler_catches_everything) {
@@ -360,12 +361,8 @@ TEST_P(Workflows, a_step_that_fails_leaves_nothing_and_a_redrive_resumes_there) 
                 tx.run("INSERT INTO ledger VALUES ($1)", std::to_string(++runs));
                 if (runs == 2) throw JobFailure("declined", dead_letter());
             });
-        flow.step("outer", [&] {
-            expect_error(
-                ErrorCode::invalid_config, "cannot contain", [&] { flow.sleep("inner", 1s); });
-        });
     });
-    EXPECT_EQ(value_of(id), "dead: declined");
+    EXPECT_EQ(value_of(id), "dead: step \"second\" failed: declined");
     admin().redrive({.ids = {id}});
     EXPECT_EQ(client->result(id, soon).state, done);
     EXPECT_EQ(
@@ -378,7 +375,8 @@ TEST_P(WorkflowsOnLeases, an_item_of_a_loop_never_takes_the_step_of_one_that_fai
         std::string sent;
         for (const auto* item : {"a", "b"}) try {
                 sent += Workflow(delivery).step(
-                    "mail", [&] { return ++runs > 1 ? item : throw std::range_error("down"); });
+                    "mail", [&] { return ++runs > 1 ? item : throw std::range_error("down"); },
+                    {.key = item, .max_attempts = 1});
             } catch (const StepFailed&) {
                 sent += '-';
             }
@@ -765,7 +763,7 @@ TEST_P(WorkflowsOnServers, a_step_takes_one_round_trip) {
         const Workflow flow(delivery);
         flow.step("loads the steps", [] {});
         const auto before = network.round_trips();
-        for (int i = 0; i < steps; ++i) flow.step("s", [] {});
+        for (int i = 0; i < steps; ++i) flow.step(std::to_string(i), [] {});
         delivery.set_result(network.round_trips() - before);
     });
     const auto id = push("x");

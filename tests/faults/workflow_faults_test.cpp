@@ -89,4 +89,27 @@ TEST_P(WorkflowFaults, random_graphs_survive_a_crash_of_the_server_too) {
     run_with_faults(10);
 }
 
+using StepKills = WorkflowFaults;
+ROWQ_CASES(StepKills, cases_of(ClaimStrategy::lease));
+
+// A step has up to 16 such moments, so each of them is hit, in a first step and in a later one.
+TEST_P(StepKills, a_step_on_the_connection_of_the_application_writes_exactly_once) {
+    constexpr int kills = 100, steps = 150;
+    database = make_database(GetParam().server);
+    auto& session = database->session();
+    session.run("CREATE TABLE ledger (entry integer)");
+    Broker broker(database->url());
+    Publisher<int>(broker, create_standard_table(broker, {.claim = ClaimStrategy::lease}), "q")
+        .push(steps);
+    const auto run = [&](int moment) {
+        session.run("UPDATE rowq_jobs SET locked_until = NULL"); // spares the wait for the lease
+        return Child("transfer_worker", {database->url(), std::to_string(moment)}).wait();
+    };
+    for (int kill = 0; kill < kills; ++kill) ASSERT_EQ(run(1 + kill % 32), SIGKILL);
+    EXPECT_GT(session.number("SELECT count(*) FROM ledger"), 20);
+    EXPECT_EQ(run(0), 0);
+    EXPECT_EQ(session.number("SELECT count(*) FROM ledger"), steps);
+    EXPECT_EQ(session.number("SELECT count(DISTINCT entry) FROM ledger"), steps);
+}
+
 }} // namespace rowq::test

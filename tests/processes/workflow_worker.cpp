@@ -38,7 +38,7 @@ void record(Tx& tx, const std::string& entry) {
 void record_seen(
     const Workflow& flow, const std::string& step, const Words& names,
     const std::vector<JobResult>& results) {
-    flow.step("seen", [&](Tx& tx) {
+    flow.step("seen by " + step, [&](Tx& tx) {
         auto entry = step + " saw";
         for (std::size_t i = 0; i < results.size(); ++i)
             entry += fmt::format(
@@ -55,7 +55,7 @@ void work(const char* url, ClaimStrategy strategy, const std::string& fatal) {
     Publisher<std::string> publisher(broker, table, "q");
     const WorkflowClient client(broker, table);
     const auto run_children = [&](const Workflow& flow, const std::string& step, bool as_group) {
-        const auto ids = flow.step("push", [&](Tx& tx) {
+        const auto ids = flow.step("push " + step, [&](Tx& tx) {
             auto pushed = publisher.push_many(
                 tx, {step + "a .", step + "b .s"},
                 {.keep_result = 0s, .job_group = as_group ? std::optional(step) : std::nullopt});
@@ -78,8 +78,9 @@ void work(const char* url, ClaimStrategy strategy, const std::string& fatal) {
         for (std::size_t i = 1; i < program.size(); ++i) {
             const auto step = fmt::format("{}.{}", name, i);
             const char letter = program[i];
-            if (letter == 't') flow.step("write", [&](Tx& tx) { record(tx, step); });
-            if (letter == 'p' && flow.step("plain", [&] { return step; }) != step) std::abort();
+            if (letter == 't') flow.step("write", [&](Tx& tx) { record(tx, step); }, {.key = step});
+            if (letter == 'p' && flow.step("plain", [&] { return step; }, {.key = step}) != step)
+                std::abort();
             if (letter == 's') flow.sleep("nap", 50ms);
             if (letter == 'e') flow.wait_for_event(step);
             if (letter == 'o') flow.wait_for_event("never", 50ms);

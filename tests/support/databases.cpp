@@ -93,15 +93,21 @@ std::unique_ptr<TestDatabase> make_database(Server server) {
     throw std::runtime_error("no such server");
 }
 
-std::unique_ptr<Session> connect_through(
-    const TestDatabase& database, [[maybe_unused]] const std::string& url) {
+std::unique_ptr<Session> connect_to(const std::string& url) {
 #if ROWQ_WITH_POSTGRES
-    if (database.postgres()) return connect_to_postgres(url);
+    if (url.starts_with("postgres")) return connect_to_postgres(url);
 #endif
 #if ROWQ_WITH_MYSQL
-    if (database.server() != Server::sqlite) return connect_to_mysql(url);
+    if (url.starts_with("mysql") || url.starts_with("mariadb")) return connect_to_mysql(url);
 #endif
-    return database.connect();
+#if ROWQ_WITH_SQLITE
+    if (url.starts_with("sqlite:")) return connect_to_sqlite(url.substr(url.find(':') + 1));
+#endif
+    throw std::runtime_error("no driver for " + url);
+}
+
+std::unique_ptr<Session> connect_through(const TestDatabase& database, const std::string& url) {
+    return database.server() == Server::sqlite ? database.connect() : connect_to(url);
 }
 
 std::string with_database(const std::string& url, const std::string& name) {

@@ -94,6 +94,8 @@ private:
 
 [[nodiscard]] std::unique_ptr<TestDatabase> make_database(Server server);
 
+[[nodiscard]] std::unique_ptr<Session> connect_to(const std::string& url);
+
 // Opens a session through a relay's `url`. SQLite ignores it.
 [[nodiscard]] std::unique_ptr<Session> connect_through(
     const TestDatabase& database, const std::string& url);

@@ -71,6 +71,10 @@ private:
 
 std::unique_ptr<TestDatabase> make_sqlite_database() { return std::make_unique<SqliteDatabase>(); }
 
+std::unique_ptr<Session> connect_to_sqlite(const std::string& path) {
+    return std::make_unique<SqliteSession>(path);
+}
+
 } // namespace rowq::test
 
 #endif

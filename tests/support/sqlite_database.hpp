@@ -6,5 +6,6 @@
 namespace rowq::test {
 
 [[nodiscard]] std::unique_ptr<TestDatabase> make_sqlite_database();
+[[nodiscard]] std::unique_ptr<Session> connect_to_sqlite(const std::string& path);
 
 } // namespace rowq::test

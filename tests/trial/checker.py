@@ -11,7 +11,7 @@ from collections import Counter, defaultdict
 
 FORWARD = ["reserve", "charge", "ship"]
 UNDO = {"reserve": [], "charge": ["release"], "ship": ["refund", "release"]}
-# "screen" has no place here: a saga that began before release 2 may run it at any point.
+# "screen" has no place here: a saga that began before release 2 may skip it.
 STEP_ORDER = [*FORWARD, "refund", "release"]
 
 CONCURRENCY, TENANT_CONCURRENCY = 5, 2

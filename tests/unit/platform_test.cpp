@@ -146,11 +146,9 @@ TEST(Platform, a_session_includes_other_process_groups) {
                             .process;
     const pid_t innermost = std::stoi(read_some(output.read_end));
     const auto members = processes_in_session(shell);
-    const auto tree = process_tree(shell);
     for (const pid_t process : members) kill(process, SIGKILL);
     EXPECT_EQ(members.size(), 3U);
-    ASSERT_EQ(tree.size(), 3U);
-    EXPECT_EQ(tree.back().id, innermost);
+    EXPECT_EQ(std::ranges::count(members, innermost), 1);
     EXPECT_EQ(exit_status(shell), 128 + SIGKILL);
 }
 

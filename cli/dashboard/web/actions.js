@@ -102,20 +102,20 @@ export function removeFromGroupButton(info, id, { job_group: group, result }) {
     return group && result.state !== 'done' && actionButton(info, 'Remove from group', action);
 }
 
-export function redriveFromStepButton(info, { id, state }, { name, use = 1, state: stepState }) {
-    const step = use > 1 ? `${name}#${use}` : name;
+export function redriveFromStepButton(info, { id, state }, { name: step, state: stepState }) {
     const action = async () => {
         const { count } = await post('job/redrive-from-step', { id, step, dry_run: true });
         const content = [
             facts([['id', h('span.mono', id)], ['step', h('span.name', step)]]),
-            h('p', `The job forgets ${plural(count, 'step')}: this one, and all that began `,
+            h('p', `The job forgets ${plural(count, 'step')}: this one, and all that come `,
                 'after it. It may do their work again.'),
         ];
         if (!(await confirm('Redrive from this step?', content, 'Redrive job', 'danger'))) return;
         await post('job/redrive-from-step', { id, step });
         toast('The job was redriven.');
     };
-    return ['dead', 'cancelled'].includes(state) && stepState !== 'pending' && name !== '[redacted]' &&
+    return ['dead', 'cancelled'].includes(state) && !['pending', 'unread'].includes(stepState) &&
+        step !== '[redacted]' &&
         actionButton(info, 'Redrive from here', action, { name: `Redrive from here: ${step}`, kind: 'link' });
 }
 

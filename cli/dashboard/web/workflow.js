@@ -115,10 +115,10 @@ export function stepsCard({ steps = [], more_steps: hasMore }, buttonFor = () =>
     const stepItem = (step) =>
         h('li', { 'data-tone': step.state },
             h('p.byline',
-                h('strong.name', step.name, step.use && `#${step.use}`),
+                h('strong.name', step.name),
                 step.type !== 'step' && h('span', step.type),
                 stateBadge(step.state),
-                step.handled && h('span', 'the job went on'),
+                step.failed_attempts && h('span', `failed attempts: ${step.failed_attempts}`),
                 step.state === 'pending' && step.deadline
                     ? h('span', step.type === 'sleep' ? 'ends ' : 'times out ', time(step.deadline))
                     : time(step.recorded_at),

@@ -38,6 +38,7 @@ class DjangoConnector(rowq.Connector):
         self._alias = alias
         self._import_tasks = import_tasks
         self._lent: list[Any] = []  # the connections of a test that is running jobs
+        self._blocks_of_test = 0  # how many `atomic` blocks enclose that test
         self._pools = _PoolSizes()
         super().__init__(
             table=table_in(self.options)[1],
@@ -70,9 +71,16 @@ class DjangoConnector(rowq.Connector):
     def around_hook(self) -> contextlib.AbstractContextManager[object]:
         return self.around_task(None)
 
+    def has_open_transaction(self) -> bool:
+        connection = self.connection(None)
+        if connection in self._lent and self._blocks_of_test:
+            return len(connection.atomic_blocks) > self._blocks_of_test
+        return connection.connection is not None and not connection.autocommit
+
     @contextlib.contextmanager
     def around_test_run(self) -> Iterator[None]:
         self._import_tasks()
+        self._blocks_of_test = len(self.connection(None).atomic_blocks)
         with contextlib.ExitStack() as stack:
             stack.callback(self._lent.clear)
             for connection in connections.all():

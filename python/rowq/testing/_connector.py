@@ -8,10 +8,11 @@ from typing import Any, TypeVar
 
 from .. import _native
 from .._connector import Connector, Write
-from .._errors import ConfigError
+from .._errors import ConfigError, WorkflowError
 from .._jobs import Job
 from .._pushes import NewJob, Push
 from .._sessions import Session, client_of
+from .._step_transactions import is_in_transaction
 from .._values import MAX_DURATION, Id
 from .._worker import Worker
 from ._rollbacks import Rollbacks
@@ -36,6 +37,8 @@ _change = contextvars.ContextVar[_Change]("rowq.testing.change")
 class TemporaryConnector(Connector):
     """Stands in for the connector `real`, which still decides about transactions and threads."""
 
+    _is_temporary = True
+
     def __init__(
         self, engine: _native.Engine, real: Connector, errors: list[BaseException]
     ) -> None:
@@ -49,6 +52,7 @@ class TemporaryConnector(Connector):
         self._undo_log = UndoLog(file) if file else None
         self._pushes: list[tuple[Id, NewJob[Any], _Change]] = []
         self._undone_ids: set[Id] = set()
+        self._deferred: list[tuple[object, str]] = []
 
     def connection(self, given: object) -> object:
         chosen: Any = self.real.connection(given)
@@ -67,6 +71,16 @@ class TemporaryConnector(Connector):
         except Exception as error:
             self._errors.append(error)
             raise
+
+    def has_open_transaction(self) -> bool:
+        return self.real.has_open_transaction()
+
+    def raise_deferred_refusal(self) -> None:
+        """Call it after a run. A transaction that has ended by then was not the test's."""
+        deferred, self._deferred = self._deferred, []
+        for connection, refusal in deferred:
+            if not is_in_transaction(connection):
+                raise WorkflowError(refusal)
 
     def admits(self, worker: Any) -> bool:
         if not isinstance(worker, InlineWorker):
@@ -95,6 +109,10 @@ class TemporaryConnector(Connector):
         if self._undo_log:
             self._undo_log.close()
         self._temporary = None
+
+    def _defers(self, connection: object, refusal: str) -> bool:
+        self._deferred.append((connection, refusal))
+        return True
 
     def _engine(self, session: Session | None = None) -> _native.Engine:
         if self._temporary is None:

@@ -4,10 +4,11 @@ import asyncio
 import contextlib
 import functools
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Self
 
+from .. import _native
 from .._annotations import signature_of
 from .._app import App
 from .._connector import Connector, new_engine
@@ -27,6 +28,8 @@ class TestQueue:
 
     - `db`: a server on which to create the database. Default: a SQLite file. `url` is its address.
     - `queues`: those that no task declares, and that are first used after the first `run`.
+    - `replay`: runs a task again from its start after each of its steps, so that one that breaks
+      the [rules](../guides/steps.md#rules) fails its test.
 
     A push that is [rolled back](../guides/python/testing.md#transactions) does not count.
     A `Worker` that starts meanwhile runs no job, and results that are kept do not expire. The app's
@@ -36,7 +39,9 @@ class TestQueue:
 
     __test__ = False
 
-    def __init__(self, app: App, db: str = "sqlite:", *, queues: tuple[str, ...] = ()) -> None:
+    def __init__(
+        self, app: App, db: str = "sqlite:", *, queues: tuple[str, ...] = (), replay: bool = True
+    ) -> None:
         self._app = app
         self._queues = set(queues)
         config = Connector(order=app.connector._config.order)._config
@@ -45,6 +50,7 @@ class TestQueue:
             db, "rowq_jobs", is_temporary=True, config=config, allow_replication=allowed
         )
         self._engine.open(True)
+        self._engine.replay_after_steps(replay)
         self._worker: InlineWorker | None = None
         self._errors: list[BaseException] = []
         self._has_schedules = False
@@ -59,6 +65,7 @@ class TestQueue:
         )
         app.push_middleware(self._connector.record)
         app.run_middleware(self._refuse_rolled_back)
+        app.run_middleware(self._check_steps)
         app.on_retry(self._note_error)
         app.on_death(self._note_error)
         return self
@@ -67,7 +74,8 @@ class TestQueue:
         if self._worker:
             self._worker.close()
         self._app.connector, self._worker = self._connector.real, None
-        for extension in (self._connector.record, self._refuse_rolled_back, self._note_error):
+        middleware = self._connector.record, self._refuse_rolled_back, self._check_steps
+        for extension in (*middleware, self._note_error):
             self._app.remove(extension)
         self._connector.discard()
         self._errors.clear()
@@ -196,6 +204,7 @@ class TestQueue:
                 self._worker = InlineWorker(self._app, sorted(self._queues))
             with self._worker.running_on(loop):
                 work(self._worker)
+        self._connector.raise_deferred_refusal()
         if missed := self._used_queues() - self._queues:
             raise ConfigError(
                 f"the queue {min(missed)} was first used too late: pass it in `queues`"
@@ -216,6 +225,12 @@ class TestQueue:
         if self._connector.is_rolled_back(job.id):
             raise _RolledBack("the push of this job was rolled back")
         return contextlib.nullcontext()
+
+    @contextlib.contextmanager
+    def _check_steps(self, job: Delivery) -> Iterator[None]:
+        """Raises what would override the task's success, so that the test gets to see it."""
+        yield
+        _native.Call(job._job).close()
 
     def _note_error(self, event: JobEvent) -> None:
         if not isinstance(event.exception, RetryAfter | _RolledBack | None):

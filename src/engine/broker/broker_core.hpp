@@ -43,6 +43,7 @@ public:
     virtual void record_in(const TableSpec& table, std::shared_ptr<history::Recorder> recorder) = 0;
     [[nodiscard]] virtual consume::ReadRenewedAttempts renewed_attempts_in(
         const TableSpec& table) = 0;
+    virtual void replay_after_steps(bool enabled) = 0; // see TestBroker; thread safe
     // The broker starts these with its own, and stops them after the last settlement.
     [[nodiscard]] virtual std::vector<runtime::Service*> services() = 0;
     // Does the services' work on the calling thread.
@@ -77,7 +78,7 @@ public:
     // Has the services do the work that the database holds for them now. Returns false at the deadline.
     [[nodiscard]] bool catch_up(runtime::Deadline deadline);
     [[nodiscard]] std::vector<runtime::Time> next_scheduled_runs(); // of each table; may be `never`
-    [[nodiscard]] const broker::Component& component() const noexcept { return *component_; }
+    [[nodiscard]] broker::Component& component() const noexcept { return *component_; }
 
     [[nodiscard]] const db::OwningProcess& process() const noexcept { return process_; }
 

@@ -92,6 +92,7 @@ std::string describe_event(const Event& event) {
         return fmt::format(
             "{} lost its lease or lock before it was settled; it may run twice", job);
     case Event::Kind::failed:
+        if (!event.outcome) return fmt::format("{}: {}", job, event.text); // its handler goes on
         return fmt::format(
             "{} failed on attempt {}: {} (outcome: {})", job, event.attempt, event.text,
             outcome_name(event.outcome));

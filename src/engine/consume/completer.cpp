@@ -26,7 +26,7 @@ void wait_for_steps(const Job& job) {
     if (job.attachment() == nullptr) return;
     const auto ended = std::make_shared<std::promise<void>>();
     const auto end = ended->get_future();
-    if (job.attachment()->after_last_step([ended] { ended->set_value(); })) end.wait();
+    if (job.attachment()->after_open_call([ended] { ended->set_value(); })) end.wait();
 }
 
 } // namespace
@@ -123,7 +123,7 @@ void Completer::settle(
 bool Completer::settles_after_steps(
     Job& job, const Decision& decision, const Job::SettledCallback& callback) {
     if (job.attachment() == nullptr) return false;
-    return job.attachment()->after_last_step([kept = job.shared_from_this(), decision, callback] {
+    return job.attachment()->after_open_call([kept = job.shared_from_this(), decision, callback] {
         try {
             const auto self = kept->live_completer();
             if (!self) throw kept->closed_error();

@@ -137,7 +137,8 @@ bool DeliveryHistory::record_locked(
         return true;
     }
     const Kind kind = decision.outcome->kind();
-    if (kind == Kind::snooze) return decision.outcome->delay() < RedeliveryBackoff::first_delay;
+    if (kind == Kind::snooze || (decision.reason == Decision::Reason::postponed && job.ran()))
+        return decision.outcome->delay() < RedeliveryBackoff::first_delay;
     if (kind == Kind::retry || kind == Kind::retry_after) {
         if (custom_sql || job.attempt_was_raised()) count_attempt(job, false, now);
         // Custom SQL may change the job's data, so the count must not depend on its fingerprint.
@@ -177,6 +178,7 @@ void DeliveryHistory::assign_attempt(Job& job) const {
 // a retry may wait for hours behind a backlog. Another process may finish a job, so a count is
 // dropped after at least `max_jobs` other jobs have failed.
 void DeliveryHistory::update_attempt_count(const Job& job) {
+    if (job.decision().reason == Decision::Reason::postponed && job.ran()) return; // for a step
     const auto& outcome = job.decision().outcome;
     if (!outcome || outcome->kind() == Outcome::Kind::snooze) return;
     constexpr std::size_t max_jobs = 250'000;

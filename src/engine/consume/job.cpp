@@ -41,6 +41,14 @@ std::size_t fingerprint_of(const Content& content) {
 
 } // namespace
 
+// A trace has the message too, and ends with the cause by which errors are grouped.
+JobFailure as_job_failure(const StepFailed& failure, Outcome outcome) {
+    auto text = "step \"" + failure.step() + "\" failed";
+    if (failure.code() != StepFailed::Contents().code) text += " with " + failure.code();
+    if (failure.trace().empty()) text.append(": ").append(failure.what());
+    return JobFailure(text, outcome, failure.trace());
+}
+
 lifecycle::Event Decision::event() const noexcept {
     using To = lifecycle::Event;
     if (termination) return termination->event;
@@ -101,6 +109,11 @@ void Job::log(std::string_view text) {
     if (!record || !process_.is_current()) return;
     const std::lock_guard lock(mutex_);
     if (held_) record->log.add(text);
+}
+
+std::optional<history::Record> Job::copy_record() const {
+    const std::lock_guard lock(mutex_);
+    return held_ ? std::optional(*record) : std::nullopt;
 }
 
 void Job::set_progress(double fraction, std::string_view message) {
@@ -183,9 +196,15 @@ bool Job::must_stop() {
     return !completer || completer->policy().must_stop(*this);
 }
 
-std::optional<std::chrono::milliseconds> Job::timeout() const {
+JobPolicy Job::policy() const {
     const auto completer = live_completer();
-    return completer ? completer->config().policies.of(content).timeout : std::nullopt;
+    if (!completer) throw closed_error();
+    return completer->config().policies.of(content);
+}
+
+void Job::report_failed_step(const JobFailure& failure, bool ends_run) const {
+    if (const auto completer = live_completer())
+        completer->policy().report_failed_step(*this, failure, ends_run);
 }
 
 bool Job::can_be_cancelled() const {

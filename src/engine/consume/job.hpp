@@ -8,6 +8,7 @@
 
 #include <rowq/error.hpp>
 #include <rowq/job_info.hpp>
+#include <rowq/step.hpp>
 
 #include <atomic>
 #include <chrono>
@@ -22,12 +23,13 @@
 namespace rowq::detail::consume {
 
 class Completer;
+struct JobPolicy;
 
 // What happens to a job at the end of its delivery.
 struct Decision {
     enum class Reason : std::uint8_t {
         normal,
-        postponed,    // rescheduled without running, so no attempt is used up
+        postponed,    // rescheduled without running, or for a step, so no attempt is used up
         timed_out,    // a statement of its handler timed out
         conflict,     // its handler's transaction hit a deadlock or serialization failure
         failover,     // its handler failed because the primary became read-only
@@ -53,6 +55,15 @@ struct Decision {
     [[nodiscard]] lifecycle::Event event() const noexcept;
 };
 
+// Leaves a handler whose job runs again later for the sake of a step, without using an attempt.
+struct Postponed : Suspended {
+    std::optional<Outcome> outcome = {};    // retry_after() or snooze(); empty: release the job
+    std::optional<JobFailure> failure = {}; // to record in the job's row and history
+};
+
+// Returns a step's failure as the job's row, its history and the log show it.
+[[nodiscard]] JobFailure as_job_failure(const StepFailed& failure, Outcome outcome);
+
 // What a feature outside the core keeps for one delivery. A job without one costs it nothing.
 class Attachment {
 public:
@@ -64,9 +75,10 @@ public:
     // Interrupted or an error.
     [[nodiscard]] virtual std::exception_ptr halted_by() const noexcept = 0;
     // Called when the handler has ended. Afterwards no step starts, and halted_by() stays as it is.
-    virtual void close() noexcept = 0;
-    // Lets the last running step call `action` when it ends. Returns false if there is none.
-    [[nodiscard]] virtual bool after_last_step(std::function<void()> action) = 0;
+    // If the handler `has_succeeded` before the end of its journal, this halts the run first.
+    virtual void close(bool has_succeeded) noexcept = 0;
+    // Lets the open step or wait call `action` when it ends. Returns false if there is none.
+    [[nodiscard]] virtual bool after_open_call(std::function<void()> action) = 0;
     // Whether the job must not start, because it never has and its deadline has passed.
     [[nodiscard]] virtual bool is_overdue() const = 0;
     // Called last before the handler. Sends no statement for a receiver. If it throws Error, the job is
@@ -152,7 +164,6 @@ public:
     // unsettled.
     void begin_call(const Clock& clock) noexcept;
     [[nodiscard]] bool end_call() noexcept;
-    [[nodiscard]] std::thread::id handler_thread() const noexcept { return handler_thread_; }
     [[nodiscard]] bool ran() const noexcept { return ran_; }
     // These are valid if the job ran(). See Event::wait_time and Event::run_time.
     [[nodiscard]] Time started_at() const noexcept { return started_at_; }
@@ -169,7 +180,9 @@ public:
     // Whether the worker knows of a cancel, a timeout, a shutdown or a lost claim. Sends no statement.
     [[nodiscard]] bool must_stop();
     [[nodiscard]] bool can_be_cancelled() const; // whether its worker can read the cancel requests
-    [[nodiscard]] std::optional<std::chrono::milliseconds> timeout() const;
+    [[nodiscard]] JobPolicy policy() const;      // throws `closed`
+    // See OutcomePolicy::report_failed_step().
+    void report_failed_step(const JobFailure& failure, bool ends_run) const;
 
     void attach(std::shared_ptr<Attachment> attachment) noexcept; // before the job is shared
     [[nodiscard]] Attachment* attachment() const noexcept { return attached_; }
@@ -177,6 +190,8 @@ public:
 
     // Set before the job is shared, unless the history is off. Whoever has taken the claim may change the record.
     std::shared_ptr<history::Record> record;
+    [[nodiscard]] std::optional<history::Record> copy_record()
+        const; // empty once the claim is taken
     void log(std::string_view text) override;
     [[nodiscard]] std::size_t log_limit() const noexcept override {
         return record ? record->log.max_bytes() : 0;

@@ -1,6 +1,7 @@
 #include "engine/consume/outcome_policy.hpp"
 
 #include "engine/consume/job_policy.hpp"
+#include "engine/consume/run_records.hpp"
 #include "foundation/base/backoff.hpp"
 #include "storage/query/bind.hpp"
 
@@ -55,15 +56,6 @@ void release_acks_of_mixed_batch(std::span<Execution> executions) {
 bool ends_sequence(const Execution& one) {
     return one.error || !one.decision ||
            (one.decision->outcome != ack() && one.decision->outcome != drop());
-}
-
-// The failure policy sees the exception that a step has thrown, as if there had been no step around it.
-std::exception_ptr original_exception(const std::exception_ptr& error) try {
-    std::rethrow_exception(error);
-} catch (const StepFailed& failure) {
-    return failure.cause() ? failure.cause() : error;
-} catch (...) {
-    return error;
 }
 
 bool was_halted(const Job& job) {
@@ -208,8 +200,9 @@ bool OutcomePolicy::has_no_attempt_left(const Job& job, int attempt) const {
 bool OutcomePolicy::needs_review(const Job& job, const Decision& decision) const {
     if (decision.reason == Reason::cancelled) return true;
     if (!job.ran() || job.maybe_lost() || decision.reason == Reason::failover) return false;
-    if (const auto& outcome = decision.outcome;
-        outcome && outcome->kind() != Outcome::Kind::snooze) {
+    if (const auto& outcome = decision.outcome; outcome &&
+                                                outcome->kind() != Outcome::Kind::snooze &&
+                                                decision.reason != Reason::postponed) {
         const bool is_counted =
             queue_.table.has(Role::attempt) &&
             !queue_.plan.custom.settlements[static_cast<std::size_t>(outcome->kind())];
@@ -260,11 +253,13 @@ bool OutcomePolicy::must_stop(Job& job) const {
 // Ends the handler's steps. Returns the decision that they impose, if any. A job that is released here is still
 // cancelled if a request names it; see needs_review().
 std::optional<Decision> OutcomePolicy::after_halt(
-    const Job& job, const std::exception* thrown) try {
+    const Job& job, const std::exception* thrown, bool has_succeeded) try {
     if (job.attachment() == nullptr) return std::nullopt;
-    job.attachment()->close();
+    job.attachment()->close(has_succeeded);
     if (const auto cause = job.attachment()->halted_by()) std::rethrow_exception(cause);
     return std::nullopt;
+} catch (const Postponed& postponed) {
+    return after_postponement(job, postponed);
 } catch (const Suspended&) {
     return Decision{
         Outcome(Outcome::Kind::snooze, Outcome::indefinite), Reason::normal,
@@ -276,7 +271,27 @@ std::optional<Decision> OutcomePolicy::after_halt(
     return after_handler_failure(
         job, thrown != nullptr ? *thrown : static_cast<const std::exception&>(stopped), false);
 } catch (const std::exception& error) {
-    return after_error(job, error, is_interrupted(job));
+    // A handler that enforces its own timeout has abandoned its step for that reason.
+    const auto* timeout = dynamic_cast<const JobTimeout*>(thrown);
+    return after_error(job, timeout != nullptr ? *thrown : error, is_interrupted(job));
+}
+
+Decision OutcomePolicy::after_postponement(const Job& job, const Postponed& postponed) const {
+    if (!postponed.outcome) return {};
+    const Decision decision{
+        postponed.outcome, Reason::postponed, queue_.due_time(postponed.outcome->delay())};
+    if (!postponed.failure) return decision;
+    return with_failure(decision, job, job.attempt(), recorded_text(*postponed.failure));
+}
+
+void OutcomePolicy::report_failed_step(
+    const Job& job, const JobFailure& failure, bool ends_run) const {
+    const auto outcome = failure.outcome() == dead_letter() ? std::nullopt : failure.outcome();
+    reporter_.report(
+        {.kind = Event::Kind::failed, .outcome = outcome, .text = log_text(failure)}, &job);
+    if (ends_run || !job.record) return;
+    const auto recorded = with_failure({retry()}, job, job.attempt(), recorded_text(failure));
+    record_failed_step(job, recorded.failure->message, queue_.clock);
 }
 
 void OutcomePolicy::after_run(std::span<Execution> executions) {
@@ -300,7 +315,7 @@ void OutcomePolicy::after_run(std::span<Execution> executions) {
             continue;
         }
         try {
-            std::rethrow_exception(original_exception(execution.error));
+            std::rethrow_exception(execution.error);
         } catch (const std::exception& error) {
             execution.decision = after_exception(execution, error, interrupted);
         } catch (const Interrupted&) { // also for the other jobs of a batch
@@ -320,7 +335,7 @@ Decision OutcomePolicy::after_settle(const Job& job, Outcome outcome) {
 }
 
 Decision OutcomePolicy::after_return(const Job& job, Outcome outcome, bool interrupted) {
-    if (const auto imposed = after_halt(job)) return *imposed;
+    if (const auto imposed = after_halt(job, nullptr, outcome == ack())) return *imposed;
     if (job.cancelled() && outcome != ack()) return {.reason = Reason::cancelled};
     if (!job.error_message.empty() && outcome != ack()) {
         const auto chosen = outcome == retry() ? std::nullopt : std::optional(outcome);
@@ -427,6 +442,8 @@ Decision OutcomePolicy::after_error(const Job& job, const std::exception& error,
 Decision OutcomePolicy::after_handler_failure(
     const Job& job, const std::exception& thrown, bool interrupted) {
     if (job.cancelled()) return {.reason = Reason::cancelled};
+    if (const auto* step = dynamic_cast<const StepFailed*>(&thrown))
+        return after_handler_failure(job, as_job_failure(*step, dead_letter()), interrupted);
     const auto* failure = dynamic_cast<const JobFailure*>(&thrown);
     std::optional<JobFailure> timeout;
     if (job.timed_out())

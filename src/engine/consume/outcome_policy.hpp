@@ -33,6 +33,10 @@ public:
     [[nodiscard]] Decision after_fail(const Job& job, const std::exception& error);
     [[nodiscard]] Decision after_drop(const Job& job);
 
+    // Reports a failed attempt of a step. It gets a record of its own in the history, unless it `ends_run` and so
+    // becomes the error of the run.
+    void report_failed_step(const Job& job, const JobFailure& failure, bool ends_run) const;
+
     [[nodiscard]] bool must_stop(Job& job) const; // see Job::must_stop()
     [[nodiscard]] bool reads_cancel_requests() const { return supervisor_.watches(); }
 
@@ -46,7 +50,8 @@ public:
 
 private:
     [[nodiscard]] std::optional<Decision> after_halt(
-        const Job& job, const std::exception* thrown = nullptr);
+        const Job& job, const std::exception* thrown = nullptr, bool has_succeeded = false);
+    [[nodiscard]] Decision after_postponement(const Job& job, const Postponed& postponed) const;
     [[nodiscard]] Decision after_attachment_error(const Job& job, const Error& error);
     [[nodiscard]] bool has_no_attempt_left(const Job& job, int attempt) const;
     [[nodiscard]] bool is_interrupted(const Job& job) const;

@@ -26,6 +26,11 @@ const char* why_released(Decision::Reason reason) noexcept {
     }
 }
 
+// After its first words, an error quotes the handler's output or exception.
+void omit_quoted_text(const Job& job, std::string& error) {
+    if (job.log_limit() == 0) error = error.substr(0, error.find_first_of(":\n"));
+}
+
 // Under row locks, a crash rolls back every trace of the claim.
 bool may_follow_crash(const claim::Queue& queue, const Job& job) {
     return job.content.lease_expired || (job.attempt() > 1 && !queue.table.has_crash_marker() &&
@@ -108,8 +113,7 @@ std::shared_ptr<history::Record> finish_record(Job& job, const Clock& clock) noe
     }
     if (!decision.termination)
         run.error = decision.failure ? decision.failure->message : why_released(decision.reason);
-    // After its first words, an error quotes the handler's output or exception.
-    if (job.log_limit() == 0) run.error = run.error.substr(0, run.error.find_first_of(":\n"));
+    omit_quoted_text(job, run.error);
     job.record->recorder->finish(
         *job.record, lifecycle::recorded_as(decision.event()).value(), clock.now());
     return decision.event() == lifecycle::Event::release ? nullptr : job.record;
@@ -134,6 +138,16 @@ void complete_record(Job& job, const Error* failure) noexcept try {
     return;
 }
 
+void record_failed_step(const Job& job, std::string error, const Clock& clock) {
+    auto record = job.copy_record();
+    if (!record) return;
+    omit_quoted_text(job, error);
+    record->run.attempt = job.attempt();
+    record->run.error = std::move(error);
+    record->recorder->finish(*record, RunOutcome::failed, clock.now());
+    record->recorder->write_later(std::move(record->run));
+}
+
 // Without an expired lease, a missing record proves a crash only if the history cannot have missed or pruned it.
 bool has_unrecorded_crash(
     const Content& job, std::span<const sql::StoredRun> records, bool never_failed) {
@@ -142,8 +156,10 @@ bool has_unrecorded_crash(
         const auto& run = record.run;
         if (run.outcome == RunOutcome::redriven)
             return job.lease_expired || is_covered || job.attempt == 2;
-        const bool may_end_attempt = is_failure(run.outcome) ||
-                                     (run.outcome == RunOutcome::interrupted && !job.lease_expired);
+        // These two outcomes clear the lease. Before an expired one, they were those of an earlier run or of a step.
+        const bool clears_lease =
+            run.outcome == RunOutcome::interrupted || run.outcome == RunOutcome::failed;
+        const bool may_end_attempt = clears_lease ? !job.lease_expired : is_failure(run.outcome);
         if (may_end_attempt && run.attempt == job.attempt - 1) return false;
         is_covered |= run.attempt > 0 && run.attempt == job.attempt - 2;
     }

@@ -11,6 +11,9 @@ namespace rowq::detail::consume {
 // Passes the record to the backlog, unless the settlement has committed it. `failure` is null on success.
 void complete_record(Job& job, const Error* failure) noexcept;
 
+// Writes a record for a failed attempt of a step, after which the run goes on. Needs a job that has a record.
+void record_failed_step(const Job& job, std::string error, const Clock& clock);
+
 // A crashed worker writes no record, so the next one does. It does so before the handler starts, because it may
 // crash too. Sends statements only if a job shows signs of a crash, and ignores their errors.
 void record_crashes(const claim::Queue& queue, const JobList& claimed);

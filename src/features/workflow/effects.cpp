@@ -2,6 +2,8 @@
 
 #include "engine/control/shared_state.hpp"
 #include "features/workflow/wakeups.hpp"
+#include "storage/sql/workflow/job_groups.hpp"
+#include "storage/sql/workflow/waits.hpp"
 
 #include <algorithm>
 
@@ -47,8 +49,8 @@ void add_result(
     if (group.empty()) return;
     wake_waiters(store, owner::of(owner::job_group, group), effects);
     if (transition.effects.leaves_job_group)
-        effects.push_back(
-            store.bound(sql.leave_job_group({.owner = result.owner, .job_group = group}, now)));
+        effects.push_back(store.bound(
+            sql::leave_job_group(sql, {.owner = result.owner, .job_group = group}, now)));
 }
 
 // A user who cannot see the control tables changes jobs as plain SQL does, and the sweep notices.
@@ -73,7 +75,7 @@ void add_event_effects(
     if (wanted.result && job.marker.keep_result)
         add_result(store, *transition, job, std::move(details), effects);
     if (wanted.ends_waits)
-        effects.push_back(store.bound(sql.end_waits(key, store.now() + recheck_interval)));
+        effects.push_back(store.bound(sql::end_waits(sql, key, store.now() + recheck_interval)));
     if (wanted.rechecks_waits && (job.has_wait_mark || transition->to == lifecycle::State::waiting))
         recheck_job(store, key, effects);
     if (wanted.lifts_deadline && job.marker.expires_at)

@@ -3,6 +3,10 @@
 #include "features/workflow/wakeups.hpp"
 #include "features/workflow/workflow.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "storage/sql/workflow/job_groups.hpp"
+#include "storage/sql/workflow/jobs.hpp"
+#include "storage/sql/workflow/promises.hpp"
+#include "storage/sql/workflow/waits.hpp"
 
 #include <fmt/format.h>
 
@@ -71,8 +75,8 @@ public:
         }
         for_each_page(dependents, [&](auto page) { // left by earlier jobs with these ids
             for (const auto& wait :
-                 WorkflowSql::read_waits(store_->read(in, sql_.waits_of(page, false))))
-                effects.push_back(store_->bound(sql_.remove(wait)));
+                 WorkflowSql::read_waits(store_->read(in, sql::waits_of(sql_, page, false))))
+                effects.push_back(store_->bound(sql::remove_wait(sql_, wait)));
         });
         for (const auto& job : jobs) add_promise(job, effects);
         for (const auto& job : jobs) add_waits(job, known, effects);
@@ -181,7 +185,7 @@ private:
         const Names key{owner::of(owner::job_group, name)};
         const Effects calls{
             store_->open_job_group(name),
-            store_->bound(sql_.select_promises(key, false, WorkflowSql::Lock::shared))};
+            store_->bound(sql::select_promises(sql_, key, false, sql::PromiseLock::shared))};
         const auto found = WorkflowSql::read_promises(in.run(claim::effect_calls(calls))[1]);
         const auto state = found.empty() ? ResultState::deleted : found.front().state;
         if (state == ResultState::pending) return;
@@ -194,7 +198,7 @@ private:
     // Plain SQL may have revived a member without changing its promise. On a server, the broker looks
     // for that, because an application's client cannot send a list of ids.
     [[nodiscard]] bool has_unfinished_member(db::Transaction& in, const std::string& group) const {
-        if (store_->read(in, sql_.sample_members(group, std::array{ResultState::pending}, 1))
+        if (store_->read(in, sql::sample_members(sql_, group, std::array{ResultState::pending}, 1))
                 .rows() > 0)
             return true;
         Reader reader(*store_, sql_.table().dialect.capabilities().single_writer ? &in : nullptr);
@@ -206,21 +210,21 @@ private:
     // the parents that are newer than the caller's snapshot.
     [[nodiscard]] Promises hold(db::Transaction& in, Names owners) const {
         Promises known;
-        const auto read = [&](WorkflowSql::Lock lock) {
+        const auto read = [&](sql::PromiseLock lock) {
             for_each_page(owners, [&](auto page) {
                 for (const auto& one : page) known.erase(one);
                 for (const auto& one : WorkflowSql::read_promises(
-                         store_->read(in, sql_.select_promises(page, false, lock))))
+                         store_->read(in, sql::select_promises(sql_, page, false, lock))))
                     known[one.owner] = one;
             });
         };
-        read(WorkflowSql::Lock::against_deletion);
+        read(sql::PromiseLock::against_deletion);
         std::erase_if(owners, [&](const std::string& one) {
             return known.contains(one) && known.at(one).state == ResultState::pending;
         });
         if (const auto can = sql_.table().dialect.capabilities();
             !can.key_share_locks && !can.single_writer)
-            read(WorkflowSql::Lock::shared);
+            read(sql::PromiseLock::shared);
         return known;
     }
 
@@ -261,7 +265,8 @@ private:
         }
         if (is_ready)
             return effects.push_back(store_->bound(
-                sql_.change_job(lifecycle::State::due), {.id = job.id, .due_at = plan.due_at}));
+                sql::change_job(sql_, lifecycle::State::due),
+                {.id = job.id, .due_at = plan.due_at}));
         recheck_job(*store_, wait.job, effects);
         if (rechecks_.size() < page_size) rechecks_.insert(owner::of(recheck_prefix, wait.job));
     }

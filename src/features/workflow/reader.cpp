@@ -1,6 +1,10 @@
 #include "features/workflow/reader.hpp"
 
 #include "features/workflow/wakeups.hpp"
+#include "storage/sql/workflow/job_groups.hpp"
+#include "storage/sql/workflow/jobs.hpp"
+#include "storage/sql/workflow/promises.hpp"
+#include "storage/sql/workflow/waits.hpp"
 
 #include <fmt/format.h>
 
@@ -27,7 +31,7 @@ std::vector<Id> Reader::ids_of(const Names& keys) const {
 StoredJobs Reader::jobs(const Names& keys, std::string_view dead_letter_table) {
     StoredJobs found;
     for_each_page(ids_of(keys), [&](auto page) {
-        found.merge(store_.read_jobs(read(sql_.select_jobs(page, {}, dead_letter_table))));
+        found.merge(store_.read_jobs(read(sql::select_jobs(sql_, page, {}, dead_letter_table))));
     });
     return found;
 }
@@ -43,9 +47,9 @@ bool Reader::sees_all_jobs() {
 Reader::WaitingJobs Reader::waits_and_jobs(const Names& keys) {
     WaitingJobs found;
     for_each_page(keys, [&](auto page) {
-        Effects reads{store_.bound(sql_.waits_of(page, true))};
+        Effects reads{store_.bound(sql::waits_of(sql_, page, true))};
         const auto ids = ids_of({page.begin(), page.end()});
-        if (!ids.empty()) reads.push_back(store_.bound(sql_.select_jobs(ids)));
+        if (!ids.empty()) reads.push_back(store_.bound(sql::select_jobs(sql_, ids)));
         const auto calls = claim::effect_calls(reads);
         const auto results = in_ != nullptr
                                  ? in_->run(calls)
@@ -63,7 +67,7 @@ std::set<std::string> Reader::started(const StoredJobs& jobs) {
     std::set<std::string> found;
     for (const auto& step : stored(owners, false)) {
         const auto job = jobs.find(owner::subject(step.owner));
-        if (job != jobs.end() && StepName::may_belong_to(step.name, job->second.incarnation))
+        if (job != jobs.end() && RecordKey::may_belong_to(step.name, job->second.incarnation))
             found.insert(job->first);
     }
     return found;
@@ -72,7 +76,7 @@ std::set<std::string> Reader::started(const StoredJobs& jobs) {
 std::vector<Promise> Reader::stored(const Names& owners, bool with_values) {
     std::vector<Promise> found;
     for_each_page(owners, [&](auto page) {
-        auto some = WorkflowSql::read_promises(read(sql_.select_promises(page, with_values)));
+        auto some = WorkflowSql::read_promises(read(sql::select_promises(sql_, page, with_values)));
         std::ranges::move(some, std::back_inserter(found));
     });
     return found;
@@ -142,7 +146,8 @@ void Reader::compare_with_jobs(std::span<Promise> promises, bool with_values) {
 
 void Reader::add_corrections(Effects& effects) const {
     for (const auto& [name, correction] : corrections_) {
-        effects.push_back(store_.bound(sql_.change_state(correction.wanted, correction.stored)));
+        effects.push_back(
+            store_.bound(sql::change_state(sql_, correction.wanted, correction.stored)));
         wake_waiters(store_, name, effects);
         if (const auto& group = correction.wanted.job_group; !group.empty())
             wake_waiters(store_, owner::of(owner::job_group, group), effects);
@@ -176,7 +181,7 @@ Names Reader::jobs_without_result(const Names& owners) {
         if (one.starts_with(owner::job)) keys.push_back(owner::subject(one));
     }
     for_each_page(ids_of(keys), [&](auto page) {
-        const auto select = sql_.select_markers(page);
+        const auto select = sql::select_markers(sql_, page);
         const auto rows = read(select);
         for (std::size_t i = 0; i < rows.rows(); ++i) {
             const auto id = query::decode_id(select, rows.at(i, 0));
@@ -192,7 +197,7 @@ std::vector<Promise> Reader::unsuccessful_members(const std::string& group, std:
     using enum ResultState;
     constexpr std::array states{pending, dropped, dead, cancelled, deleted, expired};
     const auto as_stored =
-        WorkflowSql::read_promises(read(sql_.sample_members(group, states, limit)));
+        WorkflowSql::read_promises(read(sql::sample_members(sql_, group, states, limit)));
     auto members = as_stored;
     compare_with_jobs(members);
     // A member that has ended since then may have added others, so the result stays one snapshot.
@@ -215,7 +220,7 @@ Promises Reader::blocking_members(const Names& group_owners) {
     Promises by_group;
     Names members;
     for_each_page(group_owners, [&](auto page) {
-        const auto rows = read(sql_.blocking_members(page));
+        const auto rows = read(sql::blocking_members(sql_, page));
         for (std::size_t i = 0; i < rows.rows(); ++i) {
             const auto member = as_text(rows.at(i, 1));
             if (!member) continue;
@@ -264,7 +269,7 @@ std::vector<JobResult> Reader::results(const Names& owners, const Promises& foun
 }
 
 std::vector<JobResult> Reader::job_group_results(const std::string& name) {
-    auto members = WorkflowSql::read_promises(read(sql_.select_members(name, true)));
+    auto members = WorkflowSql::read_promises(read(sql::select_members(sql_, name, true)));
     if (members.empty()) static_cast<void>(job_group(name));
     compare_with_jobs(members, true);
     std::ranges::sort(members, {}, &Promise::ordinal);
@@ -290,7 +295,7 @@ Reader::Census Reader::census(const Promise& group) {
     const auto count_of = [&](ResultState state) -> std::int64_t& {
         return state == pending ? status.pending : state == done ? status.done : status.failed;
     };
-    const auto counts = read(sql_.count_members(status.name));
+    const auto counts = read(sql::count_members(sql_, status.name));
     for (std::size_t i = 0; i < counts.rows(); ++i) {
         count_of(static_cast<ResultState>(as_integer(counts.at(i, 0)).value_or(0))) +=
             as_integer(counts.at(i, 1)).value_or(0);

@@ -2,6 +2,8 @@
 
 #include "foundation/base/value_conversions.hpp"
 
+#include <rowq/text.hpp>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,82 +14,85 @@ namespace rowq::detail::workflow {
 
 // In the order of Record::State.
 constexpr std::array record_states{
-    ResultState::done, ResultState::dead, ResultState::pending, ResultState::dropped};
+    ResultState::pending, ResultState::done, ResultState::dead, ResultState::dropped,
+    ResultState::cancelled};
 
-std::string StepName::text() const {
-    return fmt::format("{}:{}{}:{}", incarnation, static_cast<char>(type), occurrence, name);
+std::string RecordKey::text() const {
+    return fmt::format("{}:{}{}:{}", incarnation, static_cast<char>(type), position, name);
 }
 
-std::optional<StepName> StepName::parse(std::string_view text) {
+std::optional<RecordKey> RecordKey::parse(std::string_view text) {
     const auto first = text.find(':'), second = text.find(':', first + 2);
     if (first == std::string_view::npos || second == std::string_view::npos) return std::nullopt;
-    const auto count = parse_number<std::size_t>(text.substr(first + 2, second - first - 2));
-    if (!count) return std::nullopt;
-    return StepName{
-        std::string(text.substr(0, first)), static_cast<Type>(text[first + 1]), *count,
+    const auto number = parse_number<std::size_t>(text.substr(first + 2, second - first - 2));
+    if (!number) return std::nullopt;
+    return RecordKey{
+        std::string(text.substr(0, first)), static_cast<Type>(text[first + 1]), *number,
         std::string(text.substr(second + 1))};
 }
 
-bool StepName::may_belong_to(std::string_view text, std::string_view incarnation) {
-    const auto step = parse(text);
-    return step &&
-           (step->incarnation == incarnation || step->incarnation.empty() || incarnation.empty());
+bool RecordKey::may_belong_to(std::string_view text, std::string_view incarnation) {
+    const auto key = parse(text);
+    return key &&
+           (key->incarnation == incarnation || key->incarnation.empty() || incarnation.empty());
 }
 
-std::string StepName::label() const {
-    return occurrence == 0 ? name : fmt::format("{}#{}", name, occurrence + 1);
+bool RecordKey::is_step_of_0_11() const noexcept {
+    return type != Type::entry && type != Type::parents && type != Type::start &&
+           type != Type::progress;
 }
 
-std::optional<StepName> StepName::deadline() const {
-    const auto with_type = [&](Type other) {
-        return StepName{incarnation, other, occurrence, name};
-    };
-    if (type == Type::event) return with_type(Type::event_deadline);
-    if (type == Type::signal) return with_type(Type::signal_deadline);
-    if (type == Type::any) return with_type(Type::any_deadline);
-    return std::nullopt;
+std::string CallName::label() const {
+    return key.empty() ? name : fmt::format("{}[{}]", name, key);
 }
 
-std::int64_t Record::answer_position() const {
-    if (name.type != StepName::Type::sleep || !value) return ended;
-    // Positions are about nanoseconds since 1970; see Store::next_serial(). The remainder tells
-    // apart sleeps that end in the same microsecond.
-    const auto microseconds = parse_number<std::int64_t>(*value).value_or(0);
-    return std::max(
-        ended,
-        std::clamp<std::int64_t>(microseconds, 0, INT64_MAX / 1'024) * 1'000 + ended % 1'000);
+std::string CallName::described() const {
+    const char* what = "the wait";
+    if (type == Type::step) what = "step";
+    if (type == Type::parallel) what = "the parallel steps";
+    if (type == Type::sleep) what = "the sleep";
+    if (type == Type::event) what = "the wait for the event";
+    if (type == Type::signal) what = "the wait for the signal";
+    if (type == Type::jobs) what = "the wait for the jobs";
+    if (type == Type::job_group) what = "the wait for the job group";
+    return fmt::format("{} \"{}\"", what, printable(label()));
+}
+
+std::string Record::label() const {
+    if (!key.name.empty()) return fmt::format("{}/{}", call.label(), key.name);
+    return use == 1 ? call.label() : fmt::format("{}#{}", call.label(), use);
 }
 
 sql::Promise Record::encoded() const {
     return {
-        .name = name.text(),
+        .name = key.text(),
         .state = record_states.at(static_cast<std::size_t>(state)),
         .value = value,
-        .ordinal = ended,
-        .kind = arguments,
+        .ordinal = version,
+        .queue = call.key,
+        .kind = call.name,
         .note = fmt::format(
-            "{} {} {} {:d}", began, failed_attempts, retry_at.time_since_epoch().count(),
-            follows_unrecorded_error)};
+            "{} {} {} {}", static_cast<char>(call.type), use, failed_attempts,
+            until.value_or(Timestamp()).time_since_epoch().count())};
 }
 
-// The rows of rowq 0.10 have no note, and store a timeout as done.
 std::optional<Record> Record::decode(sql::Promise row) {
-    auto key = StepName::parse(row.name);
+    auto key = RecordKey::parse(row.name);
     if (!key) return std::nullopt;
     const auto* const known = std::ranges::find(record_states, row.state);
     Record record{
-        .name = std::move(*key),
-        .state = known == record_states.end() ? State::retry
+        .key = std::move(*key),
+        .state = known == record_states.end() ? State::open
                                               : static_cast<State>(known - record_states.begin()),
         .value = std::move(row.value),
-        .arguments = std::move(row.kind),
-        .began = row.ordinal,
-        .ended = row.ordinal,
+        .version = row.ordinal,
         .stored_as = row.ordinal};
-    std::int64_t retry_us = 0;
-    std::istringstream(row.note) >> record.began >> record.failed_attempts >> retry_us >>
-        record.follows_unrecorded_error;
-    record.retry_at = clamped_time<std::chrono::microseconds>(retry_us);
+    char type = 0;
+    std::int64_t until_us = 0;
+    std::istringstream(row.note) >> type >> record.use >> record.failed_attempts >> until_us;
+    record.failed_attempts = std::clamp(record.failed_attempts, 0, INT32_MAX - 1);
+    record.call = {static_cast<CallName::Type>(type), std::move(row.kind), std::move(row.queue)};
+    if (until_us != 0) record.until = clamped_time<std::chrono::microseconds>(until_us);
     return record;
 }
 
@@ -104,6 +109,23 @@ std::string take_field(std::string_view& fields) {
 
 std::int64_t take_number(std::string_view& fields) {
     return parse_number<std::int64_t>(take_field(fields)).value_or(0);
+}
+
+std::string encode_failure(const StepFailed& failure) {
+    return as_field(shortened(failure.what(), StepFailed::max_bytes)) +
+           as_field(shortened(failure.code(), StepFailed::max_bytes)) +
+           as_field(failure.details()) + shortened_error(failure.trace(), StepFailed::max_bytes);
+}
+
+StepFailed failure_of(const Record& step) {
+    const auto value = step.value.value_or("");
+    std::string_view fields = value;
+    StepFailed::Contents contents{.step = step.label()};
+    contents.message = take_field(fields);
+    contents.code = take_field(fields);
+    contents.details = take_field(fields);
+    contents.trace = fields;
+    return StepFailed(std::move(contents));
 }
 
 } // namespace rowq::detail::workflow

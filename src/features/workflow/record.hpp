@@ -1,82 +1,92 @@
-// What a job stores about one use of a step or a wait, and how that fits into a row of rowq_promises.
+// What a job stores about its steps and waits, and how that fits into rows of rowq_promises.
 #pragma once
 
 #include "storage/sql/workflow/workflow.hpp"
 
 namespace rowq::detail::workflow {
 
-// The key of a record within its job.
-struct StepName {
-    // The comments give the record's value. Times are microseconds since 1970.
+// The primary key of a record within its job.
+//
+// An entry's key is its position, and not its name. Two workers that run one job therefore cannot store different
+// entries for the same place.
+struct RecordKey {
     enum class Type : char {
-        step =
-            's', // what the step has returned, or the fields message, type and data of StepFailed
-        sleep = 'z',          // the end of the sleep
-        event = 'e',          // the event's value, or NULL after the timeout
-        signal = 'm',         // likewise
-        any = 'r',            // the fields owner and value of the winner, or NULL after the timeout
-        event_deadline = 'd', // the time at which the wait with the same name times out
-        signal_deadline = 'M',
-        any_deadline = 'R',
-        // A job that is done stays done, so these three are stored only if a job has failed.
-        jobs = 'a',      // for each failed job, the fields id, state, end and error
-        parents = 'f',   // likewise
-        job_group = 'g', // the fields cancelled, done and failed of JobGroupStatus
-        start = 'b', // none: the job has started or was redriven, so its deadline no longer applies
-        progress = 'p', // the latest attempt, other than the first, that has finished a step
-        cutoffs = 'c',  // see Branches::cutoffs()
+        entry = 'j',   // of the journal, or a member of one
+        signal = 'm',  // one that is unread; see signals.hpp
+        parents = 'f', // its value has the parents that had failed when the job first asked
+        start = 'b',   // the job has started or was redriven, so its deadline no longer applies
+        progress =
+            'p', // its value is the latest attempt, other than the first, that has finished a step
     };
-    std::string incarnation = {}; // see StoredJob; steps with another one belong to an earlier job
-    Type type = Type::step;
-    std::size_t occurrence = 0; // counts the earlier uses of this type and name
-    std::string name = {};
+    std::string incarnation =
+        {}; // see StoredJob; records with another one belong to an earlier job
+    Type type = Type::entry;
+    std::size_t position = 0; // in the journal
+    std::string name = {};    // of a member
 
     [[nodiscard]] std::string text() const;
-    [[nodiscard]] static std::optional<StepName> parse(std::string_view text);
+    [[nodiscard]] static std::optional<RecordKey> parse(std::string_view text);
     // A description without created_at cannot tell incarnations apart, so an empty one matches any.
     [[nodiscard]] static bool may_belong_to(std::string_view text, std::string_view incarnation);
-    // The name by which an operator selects it: "mail", or "mail#3" for the third use.
-    [[nodiscard]] std::string label() const;
-    [[nodiscard]] bool is_deadline() const noexcept {
-        return type == Type::event_deadline || type == Type::signal_deadline ||
-               type == Type::any_deadline;
+    // rowq 0.11 has stored steps by name, under other types. They do not tell their order.
+    [[nodiscard]] bool is_step_of_0_11() const noexcept;
+};
+
+// What a handler asks for. A replay compares all of it, and nothing else.
+struct CallName {
+    // The comments give the value of a record that has ended.
+    enum class Type : char {
+        step = 's',      // what the step has returned, or encode_failure()
+        parallel = 'p',  // the members' names as fields; the value of a member is that of a step
+        sleep = 'z',     // none
+        event = 'e',     // the event's value, or NULL after the timeout
+        signal = 'm',    // likewise
+        any = 'r',       // the fields owner and value of the winner, or NULL after the timeout
+        jobs = 'a',      // for each failed job, the fields id, state, end and error
+        job_group = 'g', // the fields cancelled, done and failed of JobGroupStatus
+    };
+    Type type = Type::step;
+    std::string name = {};
+    std::string key = {};
+
+    [[nodiscard]] bool is_wait() const noexcept {
+        return type != Type::step && type != Type::parallel;
     }
-    [[nodiscard]] bool is_internal() const noexcept {
-        return type == Type::start || type == Type::progress || type == Type::cutoffs;
-    }
-    // The name of the record that has this wait's deadline. Empty if this type has no timeout.
-    [[nodiscard]] std::optional<StepName> deadline() const;
+    [[nodiscard]] std::string label() const;     // "mail", or "mail[17]" with a key
+    [[nodiscard]] std::string described() const; // for messages, as in `step "mail"`
+    friend auto operator<=>(const CallName&, const CallName&) = default;
 };
 
 struct Record {
-    // All but the first are *failures*: an exception, a timeout, or a job that did not succeed. Journal
-    // explains how a failure moves between them.
     enum class State : std::uint8_t {
-        done,
-        handled, // it is replayed for good
-        seen,    // it is replayed until a run of the job fails
-        retry,   // it is not replayed, so the step or wait runs again
+        open,           // it holds its place: a wait is pending, or a step has attempts left
+        done,           // it has succeeded, or is a sleep, whose `until` tells the rest
+        failed,         // for good: a step's last attempt, a timeout, or a job that did not succeed
+        reopened,       // it had failed last when its job died, and a redrive tries it again
+        in_transaction, // visible only if a step's function has committed rowq's transaction
     };
-    StepName name = {};
+    RecordKey key = {};
+    CallName call = {};
+    std::size_t use = 1; // counts the calls with this name, which only a wait may repeat
     State state = State::done;
     std::optional<std::string> value = {};
-    std::string arguments = {}; // a hash of a step's arguments, or empty if they are unknown
-    // Positions in the order of all the job's records. A record can depend only on those that had
-    // ended before it began.
-    std::int64_t began = 0, ended = 0;
-    std::int64_t stored_as = 0; // the `ended` of its row, or 0 if it has none
-    int failed_attempts = 0;    // of a step that has attempts left
-    Timestamp retry_at = {};
-    bool follows_unrecorded_error =
-        false; // the step ran in a `catch` that no step or wait had caused
+    int failed_attempts = 0;
+    std::optional<Timestamp> until = {}; // the end of a sleep, a timeout, or the next attempt
+    std::int64_t version = 0;            // differs for each write, and grows within a job
+    std::int64_t stored_as = 0;          // the version of its row, or 0 if it has none
 
-    // When the handler gets the answer. That is `ended`, except for a sleep, which is stored at its start.
-    [[nodiscard]] std::int64_t answer_position() const;
+    [[nodiscard]] bool has_ended() const noexcept {
+        return state == State::done || state == State::failed;
+    }
+    [[nodiscard]] bool is_step() const noexcept {
+        return key.type == RecordKey::Type::entry &&
+               (call.type == CallName::Type::step || !key.name.empty());
+    }
+    [[nodiscard]] std::string label() const; // see StepInfo::name
 
     // Leaves out the owner and the times; see Store::promise_of().
     [[nodiscard]] sql::Promise encoded() const;
-    [[nodiscard]] static std::optional<Record> decode(
-        sql::Promise row); // empty for an invalid name
+    [[nodiscard]] static std::optional<Record> decode(sql::Promise row); // empty for an invalid key
 };
 
 // A value with several *fields* has a zero byte after each but the last. Only the last may contain one.
@@ -84,5 +94,9 @@ struct Record {
 // Removes the first field from `fields`, and returns it.
 [[nodiscard]] std::string take_field(std::string_view& fields);
 [[nodiscard]] std::int64_t take_number(std::string_view& fields); // 0 if it is none
+
+// The message is the first field, so that the beginning of the value shows it.
+[[nodiscard]] std::string encode_failure(const StepFailed& failure);
+[[nodiscard]] StepFailed failure_of(const Record& step);
 
 } // namespace rowq::detail::workflow

@@ -3,6 +3,9 @@
 #include "engine/control/shared_state.hpp"
 #include "features/workflow/reader.hpp"
 #include "foundation/base/backoff.hpp"
+#include "storage/sql/workflow/jobs.hpp"
+#include "storage/sql/workflow/promises.hpp"
+#include "storage/sql/workflow/steps.hpp"
 
 #include <fmt/format.h>
 
@@ -22,12 +25,8 @@ constexpr std::string_view end_of_steps = "end";
 // and the start, and this keeps that gap below what a person or another process can observe.
 constexpr std::chrono::milliseconds max_confirmation_age{20};
 
-StepName progress_name(const std::string& incarnation) {
-    return {incarnation, StepName::Type::progress, 0, ""};
-}
-
-StepName cutoffs_name(const std::string& incarnation) {
-    return {incarnation, StepName::Type::cutoffs, 0, ""};
+RecordKey progress_key(const std::string& incarnation) {
+    return {incarnation, RecordKey::Type::progress};
 }
 
 // A redrive counts from 1 again, so progress in a later attempt than the present one is out of date.
@@ -36,10 +35,11 @@ int renewed_attempts(const std::optional<std::string>& progress, int attempt) {
     return latest >= 1 && latest <= attempt ? latest - 1 : 0;
 }
 
-// A sleep or a deadline is stored when its wait begins, which is no progress yet.
+// A sleep and a parallel call are stored when they begin, which is no progress yet.
 bool is_progress(const Record& record) {
     return record.state == Record::State::done &&
-           (record.name.type == StepName::Type::step || record.name.deadline());
+           (record.is_step() ||
+            (record.call.is_wait() && record.call.type != CallName::Type::sleep));
 }
 
 } // namespace
@@ -48,10 +48,10 @@ int read_renewed_attempts(Store& store, const Id& job, int attempt) try {
     const auto key = store.key_of(job);
     const auto& sql = store.statements();
     for (const auto& row :
-         WorkflowSql::read_promises(store.read_briefly(sql.select_promises_ending_in(
-             owner::of(owner::steps, key), progress_name("").text())))) {
+         WorkflowSql::read_promises(store.read_briefly(sql::select_promises_ending_in(
+             sql, owner::of(owner::steps, key), progress_key("").text())))) {
         const auto own = Reader(store).jobs({key});
-        if (!own.empty() && row.name == progress_name(own.begin()->second.incarnation).text())
+        if (!own.empty() && row.name == progress_key(own.begin()->second.incarnation).text())
             return renewed_attempts(row.value, attempt);
     }
     return 0;
@@ -69,6 +69,12 @@ void Recorder::watch(const std::shared_ptr<consume::Job>& job) {
     });
 }
 
+std::shared_ptr<consume::Job> Recorder::job() {
+    auto job = job_.lock();
+    if (!job) halt(std::make_exception_ptr(Interrupted()));
+    return job;
+}
+
 Journal& Recorder::journal() {
     if (!journal_) load();
     return journal_.value();
@@ -78,7 +84,8 @@ void Recorder::load() {
     const auto& sql = store_.statements();
     const Names owners{owner::of(owner::steps, store_.key_of(id_))};
     const Effects reads{
-        store_.bound(sql.select_promises(owners, true)), store_.bound(sql.select_jobs({&id_, 1}))};
+        store_.bound(sql::select_promises(sql, owners, true)),
+        store_.bound(sql::select_jobs(sql, {&id_, 1}))};
     const auto results =
         store_.database()->read(claim::effect_calls(reads), {.use = db::Use::application});
     const auto rows = store_.read_jobs(results[1]);
@@ -89,17 +96,23 @@ void Recorder::load() {
         (std::ranges::count(found, end_of_steps, &Promise::name) > 0 || !store_.supports_steps())) {
         Effects removals;
         for (const auto& old : std::exchange(found, {}))
-            removals.push_back(store_.bound(sql.remove_step(old)));
+            removals.push_back(store_.bound(sql::remove_step(sql, old)));
         store_.write(removals);
     }
     incarnation_ = rows.begin()->second.incarnation;
+    constexpr std::int64_t max_version = INT64_MAX - INT32_MAX; // rows are untrusted
     std::vector<Record> records;
     for (auto& row : found) {
-        had_records_ |= StepName::may_belong_to(row.name, incarnation_);
-        if (auto record = Record::decode(std::move(row))) records.push_back(std::move(*record));
+        had_records_ |= RecordKey::may_belong_to(row.name, incarnation_);
+        auto record = Record::decode(std::move(row));
+        if (!record || record->key.incarnation != incarnation_) continue;
+        last_version_ = std::max(last_version_, std::min(record->version, max_version));
+        has_steps_of_0_11_ |= record->key.is_step_of_0_11();
+        if (record->key.type == RecordKey::Type::progress) progress_ = record;
+        if (record->key.type == RecordKey::Type::parents) parents_ = record;
+        records.push_back(std::move(*record));
     }
     journal_.emplace(incarnation_, std::move(records));
-    stored_answers_ = journal_->unused_answers(store_.next_serial());
     is_loaded_ = true;
 }
 
@@ -110,116 +123,76 @@ const std::string& Recorder::incarnation() {
     return incarnation_;
 }
 
-const std::vector<StoredAnswer>& Recorder::stored_answers() {
-    if (!is_loaded_) store_.require_steps();
-    static_cast<void>(incarnation());
-    return stored_answers_;
-}
-
 bool Recorder::had_records() {
     static_cast<void>(incarnation());
     return had_records_;
 }
 
 void Recorder::apply_earlier_progress() {
-    const auto& records = journal();
-    const auto progress = records.find(progress_name(incarnation_));
-    const int renewed = progress ? renewed_attempts(progress->value, attempt_) : 0;
-    if (progress && renewed == 0) store_.write({store_.remove_record(key_, *progress)});
+    const int renewed = progress_ ? renewed_attempts(progress_->value, attempt_) : 0;
+    if (progress_ && renewed == 0) {
+        store_.write({store_.remove_record(key_, *progress_)});
+        progress_.reset();
+    }
     if (const auto job = job_.lock()) job->renew_attempts(renewed);
-    progress_stored_as_ = renewed > 0 ? progress.value().stored_as : 0;
     has_progressed_ = renewed == attempt_ - 1;
     knows_progress_ = true;
 }
 
-void Recorder::apply_earlier_cutoffs() {
-    Branches::Patience patience;
-    if (const auto stored = journal().find(cutoffs_name(incarnation_)))
-        patience.earlier_cutoffs = parse_number<int>(stored->value.value_or("")).value_or(0);
-    const auto job = job_.lock();
-    if (const auto timeout = job ? job->timeout() : std::nullopt)
-        patience.limit = runtime::Timeline::real().now() + *timeout * 3 / 4 - job->run_time();
-    branches_.set_patience(patience);
+Journal& Recorder::journal_for_call() {
+    auto& loaded = journal();
+    if (has_steps_of_0_11_)
+        throw JobFailure(
+            "the job has steps of rowq 0.11, which this version cannot replay: let a worker of "
+            "that version finish it, or delete it and push it again");
+    if (!knows_progress_) apply_earlier_progress();
+    return loaded;
 }
 
-Record Recorder::next(
-    StepName::Type type, const std::string& name, const Journal::Arguments& arguments,
-    const Branch& branch) {
+Entry Recorder::find(const CallName& call, const Names& members) {
     const std::lock_guard lock(mutex_);
-    if (!knows_progress_) {
-        apply_earlier_progress();
-        apply_earlier_cutoffs();
-    }
-    auto use = journal().next(type, name, arguments, branch);
-    if (!use.differs) return std::move(use.record);
-    kill_job(fmt::format(
-        "step \"{0}\" was stored for other arguments than it has now, so its value cannot be replayed: "
-        "compute the arguments, or the items of its loop, in an earlier step. To run the step again, use "
-        "\"rowq redrive {1} --from-step {2}\"",
-        printable(name), key_, printable(shell_word(use.record.name.label()))));
+    return journal_for_call().find(call, members);
 }
 
-std::optional<Record> Recorder::find(const StepName& name) {
+void Recorder::update(Entry entry) noexcept {
     const std::lock_guard lock(mutex_);
-    return journal().find(name);
+    if (journal_) journal_->update(std::move(entry));
 }
 
-void Recorder::open_failure(Record& failure, const Branch& branch) {
+bool Recorder::added(const std::string& name, const std::string& key) {
     const std::lock_guard lock(mutex_);
-    confirmed_at_ = runtime::Time::min();
-    if (failure.state == Record::State::retry)
-        failure.ended = journal().next_position(store_.next_serial());
-    journal().open_failure(failure, branch);
+    return journal_for_call().added(name, key);
 }
 
-void Recorder::before_new_work(Record& record, const Branch& branch) {
-    check_stop();
-    std::unique_lock storing(storing_failures_);
-    std::unique_lock lock(mutex_);
-    if (record.name.type == StepName::Type::step) reject_skipped_compensation(branch);
-    const auto failures = journal().before_new_work(branch);
-    record.began = journal().next_position(store_.next_serial());
-    lock.unlock();
-    for (const auto& failure : failures) try {
-            // Otherwise another worker has stored its own outcome, which only a new run can replay.
-            if (store_.write(store_.store_record(key_, failure)).back().affected == 0)
-                throw Interrupted();
-        } catch (...) {
-            halt(std::current_exception()); // before another branch can take the failure for stored
-        }
-    storing.unlock();
-    if (record.name.type == StepName::Type::step) check_stop_in_database();
-    check_stop();
+bool Recorder::removed(const std::string& name, const std::string& key) {
+    const std::lock_guard lock(mutex_);
+    return journal_for_call().removed(name, key);
 }
 
-// An exception from outside the steps cannot be replayed. If the handler has compensated for one, a run without it
-// would go on as if the undone steps were still in effect.
-void Recorder::reject_skipped_compensation(const Branch& branch) {
-    const auto skipped = journal().skipped_compensation(branch);
-    if (!skipped) return;
-    kill_job(fmt::format(
-        "an earlier run has reacted with step \"{}\" to an exception from outside the steps, and this run takes "
-        "another path: move the code that has failed into a step. Then use \"rowq redrive {} --from-step\" with "
-        "the first step that must be repeated",
-        printable(skipped->label()), key_));
+void Recorder::check_complete() {
+    if (!is_loaded_) return;
+    const std::lock_guard lock(mutex_);
+    journal().check_complete();
 }
 
 void Recorder::check_stop() {
-    if (const auto cause = branches_.halted_by()) std::rethrow_exception(cause);
-    const auto job = job_.lock();
-    if (!job || job->must_stop()) halt(std::make_exception_ptr(Interrupted()));
+    gate_.throw_if_halted();
+    if (job()->must_stop()) halt(std::make_exception_ptr(Interrupted()));
 }
 
 void Recorder::check_stop_in_database() {
+    check_stop();
     if (confirmed_at_.load() > store_.timeline().now() - max_confirmation_age) return;
-    if (store_.read(store_.statements().select_if_job_may_go_on(id_, attempt_, reads_requests_))
+    if (store_
+            .read(sql::select_if_job_may_go_on(store_.statements(), id_, attempt_, reads_requests_))
             .rows() == 0)
         halt(std::make_exception_ptr(Interrupted()));
     confirmed_at_ = store_.timeline().now();
+    check_stop();
 }
 
 void Recorder::halt(const std::exception_ptr& cause) {
-    branches_.halt(cause);
+    gate_.halt(cause);
     std::rethrow_exception(cause);
 }
 
@@ -234,29 +207,35 @@ void Recorder::reject_ended() const {
         leased ? ErrorCode::lease_lost : ErrorCode::lock_lost);
 }
 
-Effects Recorder::statements_to_store(Record& record) {
+std::int64_t Recorder::next_version() {
     const std::lock_guard lock(mutex_);
-    record.ended = journal().next_position(std::max(record.ended, store_.next_serial()));
-    Effects changes;
-    // Otherwise a step with the attempt or the time in its name would renew the attempts for ever.
-    if (!has_caught_up_) has_caught_up_ = !journal().unreached_latest();
-    if (is_progress(record) && has_caught_up_ && !has_progressed_)
-        changes = store_.store_record(
-            key_, {.name = progress_name(incarnation_),
-                   .value = std::to_string(attempt_),
-                   .ended = record.ended,
-                   .stored_as = progress_stored_as_});
+    return last_version_ = std::max(last_version_ + 1, store_.next_serial());
+}
+
+Effects Recorder::statements_for_progress(const Record& record) {
+    if (!is_progress(record) || has_progressed_) return {};
+    const std::lock_guard lock(mutex_);
+    return store_.store_record(
+        key_, {.key = progress_key(incarnation_),
+               .value = std::to_string(attempt_),
+               .version = record.version,
+               .stored_as = progress_ ? progress_->stored_as : 0});
+}
+
+Effects Recorder::statements_to_store(Record& record) {
+    record.version = std::max(record.version, next_version());
+    auto changes = statements_for_progress(record);
     std::ranges::move(store_.store_record(key_, record), std::back_inserter(changes));
     // Merged with the insert before it, this one would have no count of its own.
     changes.back().query = std::exchange(changes.back().inserts, nullptr)->front();
-    if (record.name.type == StepName::Type::step) confirmed_at_ = runtime::Time::min();
+    if (record.is_step()) confirmed_at_ = runtime::Time::min();
     return changes;
 }
 
 // The work is done, so a step is stored even if its job has to stop. Giving up would repeat that work,
 // so an outage is waited out, as for an ack, until the job has to stop. If the reply to an earlier
 // try was lost, the next one finds the stored value.
-std::optional<std::string> Recorder::store(Record& record) {
+Record Recorder::store(Record record) {
     constexpr Backoff backoff{std::chrono::milliseconds(50), std::chrono::seconds(1)};
     // About five minutes. A claim can outlive the failure, if only new connections are refused.
     constexpr int max_tries = 300;
@@ -273,16 +252,15 @@ std::optional<std::string> Recorder::store(Record& record) {
         }
 }
 
-std::optional<std::string> Recorder::try_to_store(Record& record, const Effects& changes) {
+Record Recorder::try_to_store(Record& record, const Effects& changes) {
     const bool is_stored = changes.size() == 1 && store_if_job_may_go_on(record);
-    if (!is_stored && store_.write(changes).back().affected == 0) return first_value(record);
+    if (!is_stored && store_.write(changes).back().affected == 0) return first_stored(record);
     stored(record);
-    return record.value;
+    return record;
 }
 
 bool Recorder::store_if_job_may_go_on(const Record& record) {
-    const bool is_value =
-        record.name.type == StepName::Type::step && record.state == Record::State::done;
+    const bool is_value = record.is_step() && record.state == Record::State::done;
     const bool is_stored = writer_.store_if_job_may_go_on(
         {store_.promise_of(key_, record), id_, attempt_, reads_requests_, is_value});
     confirmed_at_ = is_stored ? store_.timeline().now() : runtime::Time::min();
@@ -290,79 +268,68 @@ bool Recorder::store_if_job_may_go_on(const Record& record) {
 }
 
 void Recorder::stored(Record& record) {
-    record.stored_as = record.ended;
-    if (!is_progress(record) || !has_caught_up_ || has_progressed_.exchange(true)) return;
+    record.stored_as = record.version;
+    if (!is_progress(record) || has_progressed_.exchange(true)) return;
     if (const auto job = job_.lock()) job->renew_attempts(attempt_ - 1);
 }
 
-std::optional<std::string> Recorder::first_value(const Record& own) {
+void Recorder::stored_elsewhere(Record& record) {
+    confirmed_at_ = runtime::Time::min();
+    if (const auto changes = statements_for_progress(record); !changes.empty())
+        store_.write(changes);
+    stored(record);
+}
+
+Record Recorder::read(const Record& own) {
     auto rows = WorkflowSql::read_promises(
-        store_.read(store_.statements().select_promise(store_.promise_of(key_, own))));
+        store_.read(sql::select_promise(store_.statements(), store_.promise_of(key_, own))));
     if (rows.empty()) reject_ended();
-    auto first = Record::decode(std::move(rows.front())).value();
-    if (first.state != Record::State::done || own.state != first.state ||
-        own.arguments != first.arguments)
-        halt(std::make_exception_ptr(Interrupted()));
-    return std::move(first.value);
+    return Record::decode(std::move(rows.front())).value();
 }
 
-std::string Recorder::find_or_store(const StepName& name, std::string value) {
-    if (const auto found = find(name)) return found->value.value_or("");
-    std::unique_lock lock(mutex_);
-    Record record{
-        .name = name,
-        .value = std::move(value),
-        .began = journal().next_position(store_.next_serial())};
-    lock.unlock();
-    record.value = store(record);
-    lock.lock();
-    journal().add(record);
-    return record.value.value_or("");
+// Of another worker's record, only a value can take the place of this run's. Anything else needs a replay.
+Record Recorder::first_stored(const Record& own) {
+    auto first = read(own);
+    const bool are_values = is_progress(first) && is_progress(own) && first.call == own.call;
+    if (first.version != own.version && !are_values) halt(std::make_exception_ptr(Interrupted()));
+    return first;
 }
 
+// A job that is done stays done, so there is nothing to store unless a parent has failed.
 std::string Recorder::failed_parents(std::string now_failed) {
-    const std::lock_guard lock(mutex_);
-    if (failed_parents_) return *failed_parents_;
-    auto record = journal().next(StepName::Type::parents, "parents", {}, {}).record;
-    if (record.state == Record::State::seen) journal().open_failure(record, {});
-    if (record.state != Record::State::retry)
-        return failed_parents_.emplace(record.value.value_or(""));
-    record.value = now_failed;
-    record.began = record.ended = journal().next_position(store_.next_serial());
-    if (!now_failed.empty()) journal().open_failure(std::move(record), {});
-    return failed_parents_.emplace(std::move(now_failed));
+    std::unique_lock lock(mutex_);
+    static_cast<void>(journal());
+    if (parents_ || now_failed.empty()) return parents_ ? parents_->value.value_or("") : "";
+    lock.unlock();
+    Record own{
+        .key = {incarnation_, RecordKey::Type::parents, 0, "parents"},
+        .value = std::move(now_failed),
+        .version = next_version()};
+    own.stored_as = own.version;
+    const auto insert =
+        Store::insert(store_.statements().add_promises, store_.promise_of(key_, own));
+    auto first = store_.write({insert}).back().affected > 0 ? std::move(own) : read(own);
+    lock.lock();
+    return parents_.emplace(std::move(first)).value.value_or("");
 }
 
-void Recorder::add_cutoffs(Journal::Changes& changes) {
-    const auto stored = journal().find(cutoffs_name(incarnation_));
-    if (const int count = branches_.cutoffs(); count > 0)
-        changes.stored.push_back(
-            {.name = cutoffs_name(incarnation_),
-             .value = std::to_string(count),
-             .ended = journal().next_position(store_.next_serial()),
-             .stored_as = stored ? stored->stored_as : 0});
-    else if (stored)
-        changes.removed.push_back(*stored);
-}
-
-// A job can be released or cancelled at a shutdown, while a call still holds a mutex. Nothing has depended
-// on an open failure that is not stored, so those events need no change.
+// A job can be released or cancelled at a shutdown, while a call still holds the mutex. Those events need no change.
 void Recorder::add_effects(lifecycle::Event event, Effects& effects) {
     using enum lifecycle::Event;
-    if (!is_loaded_ || event == release || event == cancel || event == remove) return;
-    const std::lock_guard storing(storing_failures_);
-    const std::lock_guard lock(mutex_);
-    auto changes = journal().settle(event);
-    if (event == wait) add_cutoffs(changes);
-    for (const auto& record : changes.stored)
-        std::ranges::move(store_.store_record(key_, record), std::back_inserter(effects));
-    for (const auto& record : changes.removed)
-        effects.push_back(store_.remove_record(key_, record));
+    if (!is_loaded_) return;
     if (store_.described().keeps_done_jobs() && (event == ack || event == drop)) {
-        auto end = store_.promise_of(key_, {.ended = store_.next_serial()});
+        auto end = store_.promise_of(key_, {.version = store_.next_serial()});
         end.name = end_of_steps;
         effects.push_back(Store::insert(store_.statements().add_promises, end));
     }
+    if (event != die) return;
+    const std::lock_guard lock(mutex_);
+    for (auto& record : journal().reopened_failures()) {
+        record.version = ++last_version_;
+        std::ranges::move(store_.store_record(key_, record), std::back_inserter(effects));
+    }
+    // No entry depends on how the parents had ended, so a redrive may look again.
+    if (parents_ && journal().is_empty()) effects.push_back(store_.remove_record(key_, *parents_));
 }
 
 } // namespace rowq::detail::workflow

@@ -3,6 +3,9 @@
 #include "features/workflow/signals.hpp"
 #include "features/workflow/wake_pass.hpp"
 #include "features/workflow/wakeups.hpp"
+#include "storage/sql/workflow/job_groups.hpp"
+#include "storage/sql/workflow/promises.hpp"
+#include "storage/sql/workflow/waits.hpp"
 
 #include <fmt/format.h>
 
@@ -14,17 +17,20 @@ using sql::WorkflowSql;
 
 namespace {
 
-// Returns those of the latest job with this id, oldest first.
+// Returns the entries and members of the latest job with this id, in the order of the journal.
 std::vector<Record> read_records(Store& store, Reader& reader, const std::string& job) {
     std::vector<Record> records;
-    for (auto& row : WorkflowSql::read_promises(reader.read(
-             store.statements().select_promises(Names{owner::of(owner::steps, job)}, true)))) {
+    for (auto& row : WorkflowSql::read_promises(reader.read(sql::select_promises(
+             store.statements(), Names{owner::of(owner::steps, job)}, true)))) {
         auto record = Record::decode(std::move(row));
-        if (record && !record->name.is_internal()) records.push_back(std::move(*record));
+        if (record && record->key.type == RecordKey::Type::entry)
+            records.push_back(std::move(*record));
     }
-    std::ranges::sort(records, {}, &Record::ended);
-    const auto latest = records.empty() ? "" : records.back().name.incarnation;
-    std::erase_if(records, [&](const Record& one) { return one.name.incarnation != latest; });
+    if (records.empty()) return records;
+    const auto latest = std::ranges::max(records, {}, &Record::version).key.incarnation;
+    std::erase_if(records, [&](const Record& one) { return one.key.incarnation != latest; });
+    std::ranges::sort(
+        records, {}, [](const Record& one) { return std::tie(one.key.position, one.key.name); });
     return records;
 }
 
@@ -37,18 +43,18 @@ void requeue_signals(
         if (!wait->value) continue;
         std::string_view value = *wait->value;
         std::string signals;
-        if (wait->name.type == StepName::Type::signal)
-            signals = owner::of_signals(wait->name.name, job);
-        if (wait->name.type == StepName::Type::any) signals = take_field(value);
+        if (wait->call.type == CallName::Type::signal)
+            signals = owner::of_signals(wait->call.name, job);
+        if (wait->call.type == CallName::Type::any) signals = take_field(value);
         if (!signals.starts_with(owner::signal)) continue;
         if (!first_ordinals.contains(signals)) {
             for (const auto& first : WorkflowSql::read_promises(
-                     reader.read(store.statements().select_first_promise(signals))))
+                     reader.read(sql::select_first_promise(store.statements(), signals))))
                 first_ordinals[signals] = std::max<std::int64_t>(first.ordinal, INT32_MIN);
         }
         std::ranges::move(
             queue_signal(
-                store, signals, wait->name.incarnation, --first_ordinals[signals],
+                store, signals, wait->key.incarnation, --first_ordinals[signals],
                 std::string(value)),
             std::back_inserter(changes));
     }
@@ -59,7 +65,7 @@ void cut_wait_short(Store& store, Reader& reader, const std::string& job, Effect
     const auto waits = reader.waits_and_jobs({job}).waits[job];
     if (waits.empty() || waits.front().is_for_parent()) return;
     const auto& sql = store.statements();
-    changes.push_back(store.bound(sql.end_waits(job, store.now() + recheck_interval)));
+    changes.push_back(store.bound(sql::end_waits(sql, job, store.now() + recheck_interval)));
     changes.push_back(Store::insert(
         sql.replace_waits, Wait{
                                .job = job,
@@ -72,25 +78,26 @@ void cut_wait_short(Store& store, Reader& reader, const std::string& job, Effect
 
 Rewind plan_rewind(Store& store, Reader reader, const std::string& job, const std::string& step) {
     auto records = read_records(store, reader, job);
-    const auto is_named = [&](const Record& one) {
-        return one.name.label() == step || one.name.label() + "#1" == step;
-    };
-    if (std::ranges::none_of(records, is_named))
+    const auto named = std::ranges::find_if(records, [&](const Record& one) {
+        return one.label() == step || one.label() + "#1" == step;
+    });
+    if (named == records.end())
         store.reject(
             printable(fmt::format(
                 R"(job {0} has stored no step "{1}": "rowq show {0}" lists its steps)", job, step)),
             ErrorCode::not_found);
-    const auto first = std::ranges::find_if(
-        records, [&](const Record& one) { return is_named(one) && !one.name.is_deadline(); });
-    const auto end = first != records.end() ? first->ended : INT64_MAX;
-    std::erase_if(records, [&](const Record& one) { return !is_named(one) && one.began <= end; });
+    // The other members of a parallel call do not depend on the named one.
+    const auto from = named->key;
+    std::erase_if(records, [&](const Record& one) {
+        if (one.key.position != from.position) return one.key.position < from.position;
+        return !from.name.empty() && one.key.name != from.name;
+    });
     Rewind rewind;
     for (const auto& record : records) {
         rewind.changes.push_back(store.remove_record(job, record));
-        if (!record.name.is_deadline() || end == INT64_MAX)
-            rewind.forgotten.push_back(record.name.label());
+        if (record.is_step() || record.call.is_wait()) rewind.forgotten.push_back(record.label());
     }
-    std::erase_if(records, is_named); // an operator who names a signal's wait wants another answer
+    records.erase(records.begin()); // an operator who names a signal's wait wants another answer
     requeue_signals(store, reader, job, records, rewind.changes);
     cut_wait_short(store, reader, job, rewind.changes);
     return rewind;
@@ -102,7 +109,8 @@ Names children_of(Store& store, const Names& job_owners, const std::set<std::str
     for (const auto& one : job_owners) jobs.push_back(owner::subject(one));
     std::set<std::string> found;
     for_each_page(jobs, [&](auto page) {
-        for (const auto& wait : WorkflowSql::read_waits(store.read(sql.waits_of(page, false)))) {
+        for (const auto& wait :
+             WorkflowSql::read_waits(store.read(sql::waits_of(sql, page, false)))) {
             const bool is_work =
                 wait.owner.starts_with(owner::job) || wait.owner.starts_with(owner::job_group);
             if (is_work && !wait.is_for_parent() && !family.contains(wait.owner))
@@ -112,7 +120,8 @@ Names children_of(Store& store, const Names& job_owners, const std::set<std::str
     Names children(found.begin(), found.end());
     std::set<std::string> spared;
     for_each_page(children, [&](auto page) {
-        for (const auto& wait : WorkflowSql::read_waits(store.read(sql.active_waits_for(page)))) {
+        for (const auto& wait :
+             WorkflowSql::read_waits(store.read(sql::active_waits_for(sql, page)))) {
             const auto waiter = owner::of(owner::job, wait.job);
             if (wait.is_for_parent() || family.contains(waiter) || found.contains(waiter) ||
                 spared.contains(wait.owner))
@@ -130,8 +139,9 @@ Names children_of(Store& store, const Names& job_owners, const std::set<std::str
 void remove_from_job_group(Store& store, const std::string& group, const Id& member) {
     store.check_name("a job group", group);
     const auto job = store.key_of(member), changed = owner::of(owner::job_group, group);
-    Effects changes{store.bound(store.statements().leave_job_group(
-        {.owner = owner::of(owner::job, job), .job_group = group}, store.now()))};
+    Effects changes{store.bound(sql::leave_job_group(
+        store.statements(), {.owner = owner::of(owner::job, job), .job_group = group},
+        store.now()))};
     wake_waiters(store, changed, changes);
     if (store.write(changes).front().affected == 0)
         store.reject(

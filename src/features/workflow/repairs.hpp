@@ -6,7 +6,7 @@
 namespace rowq::detail::workflow {
 
 struct Rewind {
-    Names forgotten = {}; // see StepName::label()
+    Names forgotten = {}; // see Record::label()
     Effects changes = {};
 };
 

@@ -3,6 +3,7 @@
 #include "engine/control/shared_state.hpp"
 #include "features/workflow/retention.hpp"
 #include "features/workflow/wakeups.hpp"
+#include "storage/sql/workflow/waits.hpp"
 #include "storage/sql/workflow/wakeups.hpp"
 
 #include <fmt/format.h>
@@ -274,7 +275,7 @@ void Resolver::report(const WakePass& pass) {
 void Resolver::check_timeouts() {
     const auto& sql = store_->statements();
     const auto now = store_->now();
-    auto waits = WorkflowSql::read_waits(store_->read(sql.waits_to_check(now, page_size)));
+    auto waits = WorkflowSql::read_waits(store_->read(sql::waits_to_check(sql, now, page_size)));
     Names timed_out;
     for (const auto& wait : waits) {
         if (wait.version > 0 && wait.until) timed_out.push_back(wait.job);
@@ -290,7 +291,7 @@ bool Resolver::sweep(const std::optional<std::string>& position) {
     const auto now = store_->now();
     if (now < last.swept_at + sweep_interval && now > last.swept_at - 1min) return false;
     const auto& sql = store_->statements();
-    const auto page = store_->read_briefly(sql.active_waits_from(last.version, page_size));
+    const auto page = store_->read_briefly(sql::active_waits_from(sql, last.version, page_size));
     SweepPosition next{now};
     if (page.rows() == page_size)
         next.version =

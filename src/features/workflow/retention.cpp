@@ -3,6 +3,10 @@
 #include "engine/control/shared_state.hpp"
 #include "features/workflow/reader.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "storage/sql/workflow/job_groups.hpp"
+#include "storage/sql/workflow/jobs.hpp"
+#include "storage/sql/workflow/promises.hpp"
+#include "storage/sql/workflow/waits.hpp"
 
 #include <algorithm>
 
@@ -33,7 +37,7 @@ std::map<std::string, Timestamp> needed_jobs(Store& store, Reader& reader, const
     add_rows("");
     bool sees_all = reader.sees_all_jobs();
     const auto dead_letter_tables = WorkflowSql::read_promises(
-        store.read(store.statements().select_promises(Names{dead_letter_owner}, false)));
+        store.read(sql::select_promises(store.statements(), Names{dead_letter_owner}, false)));
     for (const auto& table : dead_letter_tables) try {
             add_rows(table.name);
         } catch (const Error& error) {
@@ -60,7 +64,8 @@ std::map<std::string, Timestamp> needed_groups(Store& store, Reader& reader, con
     std::map<std::string, Timestamp> needed;
     if (groups.empty()) return needed;
     const auto later = store.now() + idle_recheck_interval;
-    for (const auto& awaited : store.read_briefly(store.statements().needed_owners(groups)).values)
+    for (const auto& awaited :
+         store.read_briefly(sql::needed_owners(store.statements(), groups)).values)
         needed[as_text(awaited).value_or("")] = later;
     for (const auto& [name, group] : reader.outcomes(groups)) {
         if (group.state == ResultState::pending) needed[name] = later;
@@ -85,15 +90,16 @@ void dissolve_job_group(Store& store, const Promise& group) {
     const auto& sql = store.statements();
     store.transact_briefly([&](db::Transaction& in) {
         const auto own = WorkflowSql::read_promises(store.read(
-            in,
-            sql.select_promises({&group.owner, 1}, false, WorkflowSql::Lock::exclusive_or_skip)));
+            in, sql::select_promises(
+                    sql, {&group.owner, 1}, false, sql::PromiseLock::exclusive_or_skip)));
         if (own.empty() || own.front().state != deleted) return in.finish({});
         constexpr std::array states{pending, done, dropped, dead, cancelled, deleted, expired};
         Effects changes;
         for (const auto& member : WorkflowSql::read_promises(store.read(
-                 in, sql.sample_members(owner::subject(group.owner), states, page_size))))
-            changes.push_back(store.bound(sql.leave_job_group(member, store.now())));
-        if (changes.size() < page_size) changes.push_back(store.bound(sql.remove(group)));
+                 in, sql::sample_members(sql, owner::subject(group.owner), states, page_size))))
+            changes.push_back(store.bound(sql::leave_job_group(sql, member, store.now())));
+        if (changes.size() < page_size)
+            changes.push_back(store.bound(sql::remove_promise(sql, group)));
         return in.finish(claim::effect_calls(changes));
     });
 }
@@ -106,9 +112,9 @@ bool delete_unless_awaited(Store& store, const Names& owners, Timestamp now) {
     if (owners.empty()) return false;
     store.transact_briefly([&](db::Transaction& in) {
         const auto locked = WorkflowSql::read_promises(store.read(
-            in, sql.select_promises(owners, false, WorkflowSql::Lock::exclusive_or_skip)));
+            in, sql::select_promises(sql, owners, false, sql::PromiseLock::exclusive_or_skip)));
         std::set<std::string> awaited;
-        for (const auto& value : store.read(in, sql.needed_owners(owners)).values)
+        for (const auto& value : store.read(in, sql::needed_owners(sql, owners)).values)
             awaited.insert(as_text(value).value_or(""));
         Effects changes;
         Names kept;
@@ -118,14 +124,14 @@ bool delete_unless_awaited(Store& store, const Names& owners, Timestamp now) {
             if (awaited.contains(promise.owner))
                 kept.push_back(promise.owner);
             else if (promise.owner.starts_with(owner::job_group))
-                changes.push_back(store.bound(sql.change_state(promise, state)));
+                changes.push_back(store.bound(sql::change_state(sql, promise, state)));
             else
-                changes.push_back(store.bound(sql.remove(promise)));
+                changes.push_back(store.bound(sql::remove_promise(sql, promise)));
         }
         changed = !changes.empty() || !kept.empty();
         if (!kept.empty())
             changes.push_back(
-                store.bound(sql.postpone_promises(kept, now, now + idle_recheck_interval)));
+                store.bound(sql::postpone_promises(sql, kept, now, now + idle_recheck_interval)));
         return in.finish(claim::effect_calls(changes));
     });
     return changed;
@@ -138,7 +144,7 @@ Timestamp OldestJob::pushed_at(Store& store) {
     const auto now = store.now();
     if (now < read_at_ + idle_recheck_interval) return pushed_at_;
     const auto& sql = store.statements();
-    const auto oldest = store.read_briefly(sql.select_oldest_job()).at(0, 0);
+    const auto oldest = store.read_briefly(sql::select_oldest_job(sql)).at(0, 0);
     if (std::holds_alternative<Null>(oldest))
         pushed_at_ = now;
     else if (sql.table().has(Role::created_at))
@@ -162,7 +168,7 @@ bool prune_promises(Store& store, OldestJob& oldest_job) {
     const auto& sql = store.statements();
     const auto now = store.now();
     const auto due =
-        WorkflowSql::read_promises(store.read_briefly(sql.promises_to_check(now, page_size)));
+        WorkflowSql::read_promises(store.read_briefly(sql::promises_to_check(sql, now, page_size)));
     const auto is_of_job = [](const Promise& one) {
         return one.owner.starts_with(owner::job) || one.owner.starts_with(owner::steps) ||
                one.owner.starts_with(owner::signal);
@@ -195,11 +201,11 @@ bool prune_promises(Store& store, OldestJob& oldest_job) {
         else if (one.name.empty())
             unneeded.push_back(one.owner);
         else
-            changes.push_back(store.bound(sql.remove(one)));
+            changes.push_back(store.bound(sql::remove_promise(sql, one)));
     }
     reader.add_corrections(changes);
     for (const auto& [until, owners] : postponed)
-        changes.push_back(store.bound(sql.postpone_promises(owners, now, until)));
+        changes.push_back(store.bound(sql::postpone_promises(sql, owners, now, until)));
     store.write_briefly(changes);
     const bool changed = delete_unless_awaited(store, unneeded, now) || !changes.empty();
     return dissolves || (changed && due.size() == page_size);
@@ -218,15 +224,15 @@ void prune_waits(Store& store, std::vector<Wait> waits, Timestamp now) {
     Postponed postponed;
     for (const auto& wait : waits) {
         if (wait.version > 0)
-            changes.push_back(
-                store.bound(sql.postpone(wait, wait.until > now ? *wait.until : never_checked)));
+            changes.push_back(store.bound(
+                sql::postpone_wait(sql, wait, wait.until > now ? *wait.until : never_checked)));
         else if (needed[wait.job] > now)
             postponed[needed[wait.job]].push_back(wait.job);
         else
-            changes.push_back(store.bound(sql.remove(wait)));
+            changes.push_back(store.bound(sql::remove_wait(sql, wait)));
     }
     for (const auto& [until, its_jobs] : postponed)
-        changes.push_back(store.bound(sql.postpone_ended_waits(its_jobs, now, until)));
+        changes.push_back(store.bound(sql::postpone_ended_waits(sql, its_jobs, now, until)));
     store.write_briefly(changes);
 }
 

@@ -2,6 +2,7 @@
 
 #include "features/workflow/retention.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "storage/sql/workflow/waits.hpp"
 
 #include <rowq/failure.hpp>
 
@@ -13,6 +14,19 @@ using sql::WorkflowSql;
 
 thread_local const Run* Run::in_step = nullptr;
 
+bool TestReplays::begin_for(const Id& job) {
+    if (!*is_enabled_) return false;
+    const std::lock_guard lock(mutex_);
+    jobs_.insert(job);
+    return true;
+}
+
+bool TestReplays::covers(const Id& job) {
+    if (!*is_enabled_) return false;
+    const std::lock_guard lock(mutex_);
+    return jobs_.contains(job);
+}
+
 Run::Run(std::shared_ptr<const RunContext> shared, const Content& job, Marker found)
     : context(std::move(shared)), id(job.id), marker(std::move(found)), queue_(job.queue) {}
 
@@ -20,6 +34,7 @@ void Run::prepare() try {
     if (failure_) throw Error(*failure_);
     if (std::exchange(prepared_, true)) return;
     store.statements();
+    if (context->replays->covers(id)) static_cast<void>(recorder.had_records());
     if (marker.has_parents) wait_for_parents();
     if (!marker.expires_at || halted_by()) return;
     store.require_steps();
@@ -31,14 +46,14 @@ void Run::prepare() try {
 
 // That a job is due is only a hint that its parents have ended: anyone may have changed its due time.
 void Run::wait_for_parents() {
-    parents_ = WorkflowSql::read_waits(store.read(store.statements().parent_waits_of(key)));
+    parents_ = WorkflowSql::read_waits(store.read(sql::parent_waits_of(store.statements(), key)));
     std::ranges::sort(parents_, {}, &Wait::ordinal);
     Names owners;
     for (const auto& wait : parents_) owners.push_back(wait.owner);
     if (judge(parents_, Reader(store).outcomes(owners), store.now()).kind == Verdict::Kind::ready)
         return;
     store.require_waiting();
-    branches.suspend(parents_);
+    gate.suspend(parents_);
 }
 
 // The attempt column cannot tell whether a job has started: a snooze uses no attempt, and a crash uses
@@ -57,9 +72,22 @@ void Run::start() {
 
 bool Run::is_overdue() const { return is_first_start_ && marker.is_overdue(store.now()); }
 
+// A step may settle its own delivery. Any other open call could still fail, or need a wait.
+void Run::close(bool has_succeeded) noexcept {
+    try {
+        const auto open = gate.open_call();
+        if (has_succeeded && open && in_step != this)
+            throw JobFailure("the handler has returned during " + open->described());
+        if (has_succeeded && !open && !halted_by()) recorder.check_complete();
+    } catch (...) {
+        gate.halt(std::current_exception());
+    }
+    gate.close();
+}
+
 // A step that settles its own delivery would wait for itself.
-bool Run::after_last_step(std::function<void()> action) {
-    return in_step != this && branches.after_last_call(std::move(action));
+bool Run::after_open_call(std::function<void()> action) {
+    return in_step != this && gate.after_open_call(std::move(action));
 }
 
 void Run::add_effects(const consume::Decision& decision, bool has_run, Effects& effects) noexcept {
@@ -87,7 +115,7 @@ void Run::add_effects(const consume::Decision& decision, bool has_run, Effects& 
 // The settlement writes the waits, so a worker that has lost the job changes nothing.
 void Run::add_waits(Effects& effects) {
     const auto version = store.next_serial();
-    for (auto& wait : branches.waits(store.now())) {
+    for (auto& wait : gate.waits()) {
         wait.job = key;
         wait.version = version;
         wait.check_at = wait.until.value_or(never_checked);
@@ -97,7 +125,7 @@ void Run::add_waits(Effects& effects) {
 
 void Run::committed(const consume::Decision& decision) noexcept {
     if (decision.event() == lifecycle::Event::wait) {
-        for (const auto& wait : branches.waits(store.now())) context->resolver->notify(wait.until);
+        for (const auto& wait : gate.waits()) context->resolver->notify(wait.until);
     } else if (marker.keep_result && lifecycle::has_effects(decision.event())) {
         context->resolver->notify();
     }
@@ -119,19 +147,9 @@ void Run::omit_result(std::string_view reason) {
         .note = "its result was not kept: " + printable(shortened(reason, max_reason_bytes))};
 }
 
-bool Run::take_name(StepName::Type type, const std::string& name) {
+void Run::note_receipt(const std::string& event_owner, std::int64_t version) {
     const std::lock_guard lock(mutex_);
-    return names_in_use_.emplace(type, name).second;
-}
-
-void Run::free_name(StepName::Type type, const std::string& name) {
-    const std::lock_guard lock(mutex_);
-    names_in_use_.erase({type, name});
-}
-
-void Run::note_receipt(const std::string& event_owner, std::int64_t position) {
-    const std::lock_guard lock(mutex_);
-    receipts_[event_owner] = position;
+    receipts_[event_owner] = version;
 }
 
 bool Run::has_received(const Promise& event) {

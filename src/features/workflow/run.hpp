@@ -1,9 +1,9 @@
 // What one delivery knows about its job's result, deadline, parents, steps and waits.
 //
 // Three rules make ordinary code safe to run again from its start. Each has its own class:
-// - A replay sees whatever the handler has seen: Journal.
+// - A replay gets what the earlier runs have stored, in their order, before it does anything new: Journal.
 // - No step starts after a cancel, a timeout, a shutdown or a lost claim: Recorder.
-// - No job is suspended or settled while one of its steps runs: Branches.
+// - One call is open at a time, and no job is suspended or settled meanwhile: CallGate.
 // Every step and wait is a Call, which applies all three.
 #pragma once
 
@@ -12,6 +12,23 @@
 #include "features/workflow/resolver.hpp"
 
 namespace rowq::detail::workflow {
+
+// Lets a TestBroker replay the jobs of one subscription after each of their steps. Thread safe.
+class TestReplays {
+public:
+    explicit TestReplays(std::shared_ptr<const std::atomic<bool>> is_enabled)
+        : is_enabled_(std::move(is_enabled)) {}
+
+    // Returns whether the job's run is to end, so that the next one replays it.
+    [[nodiscard]] bool begin_for(const Id& job);
+    // Whether the job has been replayed. Its journal is then checked even if its handler makes no call.
+    [[nodiscard]] bool covers(const Id& job);
+
+private:
+    const std::shared_ptr<const std::atomic<bool>> is_enabled_;
+    std::mutex mutex_;
+    std::set<Id> jobs_;
+};
 
 // What the runs of one subscription share.
 struct RunContext {
@@ -22,6 +39,7 @@ struct RunContext {
     bool has_receiver;
     // Makes room in the pool for a step's transaction, for as long as the result exists.
     std::function<std::shared_ptr<void>()> reserve_connection;
+    std::shared_ptr<TestReplays> replays;
     std::shared_ptr<StepWriter> step_writer = std::make_shared<StepWriter>(store);
 };
 
@@ -34,10 +52,10 @@ public:
     [[nodiscard]] bool is_overdue() const override;
     void start() override;
     [[nodiscard]] std::exception_ptr halted_by() const noexcept override {
-        return branches.halted_by();
+        return gate.halted_by();
     }
-    void close() noexcept override { branches.close(); }
-    [[nodiscard]] bool after_last_step(std::function<void()> action) override;
+    void close(bool has_succeeded) noexcept override;
+    [[nodiscard]] bool after_open_call(std::function<void()> action) override;
     void add_effects(
         const consume::Decision& decision, bool has_run, Effects& effects) noexcept override;
     void committed(const consume::Decision& decision) noexcept override;
@@ -50,11 +68,8 @@ public:
     void omit_result(std::string_view reason);
     [[nodiscard]] const std::vector<Wait>& parents() const noexcept { return parents_; }
 
-    // Returns false if another call of this run has the name.
-    [[nodiscard]] bool take_name(StepName::Type type, const std::string& name);
-    void free_name(StepName::Type type, const std::string& name);
-    // An event's name can be used again once it has expired. A position after the event's ordinal tells them apart.
-    void note_receipt(const std::string& event_owner, std::int64_t position);
+    // An event's name can be used again once it has expired. A version after the event's ordinal tells them apart.
+    void note_receipt(const std::string& event_owner, std::int64_t version);
     [[nodiscard]] bool has_received(const Promise& event);
 
     // The run whose Workflow::step() the calling thread is in, if any.
@@ -65,8 +80,8 @@ public:
     const Id id;
     const std::string key = rowq::to_string(id);
     const Marker marker;
-    Branches branches;
-    Recorder recorder{store, *context->step_writer, branches, id};
+    CallGate gate;
+    Recorder recorder{store, *context->step_writer, gate, id};
 
 private:
     void wait_for_parents();
@@ -83,7 +98,6 @@ private:
 
     std::mutex mutex_; // guards the next members, and is never held during a statement
     EventDetails result_;
-    std::set<std::pair<StepName::Type, std::string>> names_in_use_;
     std::map<std::string, std::int64_t> receipts_;
 };
 

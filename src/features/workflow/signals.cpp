@@ -4,12 +4,18 @@
 #include "features/workflow/wakeups.hpp"
 #include "foundation/base/uuid.hpp"
 #include "storage/db/conflict_retry.hpp"
+#include "storage/sql/workflow/jobs.hpp"
+#include "storage/sql/workflow/promises.hpp"
+#include "storage/sql/workflow/steps.hpp"
 
 #include <fmt/format.h>
 
 namespace rowq::detail::workflow {
 
 using sql::WorkflowSql;
+
+// An unread signal stays at least this long, so that an operator can find out what has become of it.
+constexpr auto keep_unread_signal = WorkflowClient::default_keep_event;
 
 std::string signal_owner(const Store& store, const std::string& job, std::string_view name) {
     constexpr std::size_t max_bytes = 250; // leaves room for the prefix in MySQL's column
@@ -24,8 +30,8 @@ std::string signal_owner(const Store& store, const std::string& job, std::string
 Effects queue_signal(
     Store& store, const std::string& signals, const std::string& incarnation, std::int64_t ordinal,
     std::string value) {
-    const StepName name{
-        incarnation, StepName::Type::signal, 0, format_uuid(as_chars(generate_uuid()))};
+    const RecordKey name{
+        incarnation, RecordKey::Type::signal, 0, format_uuid(as_chars(generate_uuid()))};
     Effects changes{Store::insert(
         store.statements().add_promises, Promise{
                                              .owner = signals,
@@ -33,7 +39,7 @@ Effects queue_signal(
                                              .state = ResultState::done,
                                              .value = std::move(value),
                                              .changed_at = store.now(),
-                                             .check_at = store.now() + recheck_interval,
+                                             .check_at = store.now() + keep_unread_signal,
                                              .ordinal = ordinal})};
     wake_waiters(store, signals, changes);
     return changes;
@@ -48,7 +54,7 @@ void send_signal(
     const auto id = query::canonical_id(sql.table(), job);
     const auto rows = Reader(store, jobs).jobs({key});
     const bool may_run = rows.empty()
-                             ? id && store.read(in, sql.select_markers({&*id, 1})).rows() > 0
+                             ? id && store.read(in, sql::select_markers(sql, {&*id, 1})).rows() > 0
                              : store.may_run_again(rows.begin()->second);
     if (!may_run)
         store.reject(
@@ -57,7 +63,8 @@ void send_signal(
                 printable(key)),
             ErrorCode::not_found);
     // The previous sender's clock may be ahead of this one's.
-    const auto last = as_integer(store.read(in, sql.last_ordinal(signals)).at(0, 0)).value_or(0);
+    const auto last =
+        as_integer(store.read(in, sql::last_ordinal(sql, signals)).at(0, 0)).value_or(0);
     const auto changes = queue_signal(
         store, signals, rows.empty() ? "" : rows.begin()->second.incarnation,
         std::max(store.next_serial(), std::min(last, INT64_MAX - 1) + 1), std::string(value));
@@ -68,11 +75,12 @@ std::optional<Promise> next_signal(
     Store& store, const std::string& signals, const std::string& incarnation) {
     const auto& sql = store.statements();
     for (;;) {
-        auto first = WorkflowSql::read_promises(store.read(sql.select_first_promise(signals)));
+        auto first =
+            WorkflowSql::read_promises(store.read(sql::select_first_promise(sql, signals)));
         if (first.empty()) return std::nullopt;
-        if (StepName::may_belong_to(first.front().name, incarnation))
+        if (RecordKey::may_belong_to(first.front().name, incarnation))
             return std::move(first.front());
-        if (store.write({store.bound(sql.remove_step(first.front()))}).front().affected == 0)
+        if (store.write({store.bound(sql::remove_step(sql, first.front()))}).front().affected == 0)
             return std::nullopt;
     }
 }
@@ -83,7 +91,7 @@ bool consume_signal(Call& call, const Promise& signal, std::string answer) {
     record.state = Record::State::done;
     record.value = std::move(answer);
     auto changes = recorder.statements_to_store(record);
-    changes.push_back(call.store.bound(call.store.statements().remove_step(signal)));
+    changes.push_back(call.store.bound(sql::remove_step(call.store.statements(), signal)));
     const auto [is_first, is_consumed] = db::retry_on_conflict(nullptr, [&] {
         const auto reservation = call.run->context->reserve_connection();
         const auto open =
@@ -99,7 +107,7 @@ bool consume_signal(Call& call, const Promise& signal, std::string answer) {
     if (is_first)
         recorder.stored(record);
     else
-        record.value = recorder.first_value(record);
+        record = recorder.first_stored(record);
     call.record = std::move(record);
     return true;
 }

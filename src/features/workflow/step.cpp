@@ -1,205 +1,270 @@
 #include "features/workflow/step.hpp"
 
-#include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "engine/consume/job_policy.hpp"
-#include "storage/db/conflict_retry.hpp"
+#include "storage/sql/workflow/steps.hpp"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
 
 namespace rowq::detail::workflow {
 
 namespace {
 
-StepOptions checked_step_options(
-    const Run& run, std::string_view name, const StepOptions& options) {
-    run.store.check_name("a step", name);
-    if (options.max_attempts < 1) run.store.reject("a step's max_attempts must be at least 1");
+using State = Record::State;
+
+constexpr std::size_t max_parallel_steps = 1'000;
+
+StepOptions checked(const Store& store, const StepOptions& options) {
+    if (!options.key.empty()) store.check_name("a step's key", options.key);
+    if (options.max_attempts.value_or(1) < 1)
+        store.reject("a step's max_attempts must be at least 1");
+    if (options.concurrency < 1) store.reject("the concurrency of steps must be at least 1");
     for (const auto delay : {options.backoff, options.max_backoff})
-        run.store.check_duration("a step's backoff", delay);
-    if (options.max_attempts > 1) require_waiting(run);
+        store.check_duration("a step's backoff", delay.value_or(std::chrono::milliseconds()));
     return options;
 }
 
-// Only a hash is stored, because arguments may be large or secret.
-Journal::Arguments arguments_of(const StepOptions& options) {
-    if (options.arguments.empty()) return {};
-    return {
-        fmt::format("{:x}", claim::lock_number({options.arguments})),
-        options.arguments_are_inferred};
+CallName checked_call(
+    const Store& store, std::string_view name, const std::string& key,
+    const std::optional<Names>& members) {
+    store.check_name("a step", name);
+    if (!members) return {CallName::Type::step, std::string(name), key};
+    if (members->size() > max_parallel_steps)
+        store.reject(fmt::format(
+            "one call takes at most {} parallel steps: split it, or push child jobs",
+            max_parallel_steps));
+    std::set<std::string_view> seen;
+    for (const auto& member : *members) {
+        store.check_name("a step", member);
+        if (!seen.insert(member).second)
+            store.reject(fmt::format(
+                "two parallel steps are named \"{}\": put the item into the name",
+                printable(member)));
+    }
+    return {CallName::Type::parallel, std::string(name), key};
 }
 
-std::string encode_failure(const StepFailed& failure) {
-    return as_field(shortened(failure.what(), StepFailed::max_bytes)) +
-           as_field(shortened(failure.type(), StepFailed::max_bytes)) +
-           failure.data().substr(0, StepFailed::max_bytes);
-}
-
-// Each further attempt of the job would replay a handled failure again.
-StepFailed replayed_failure(const Record& record, const std::string& job) {
-    const auto value = record.value.value_or("");
-    std::string_view fields = value;
-    const auto message = take_field(fields), type = take_field(fields);
-    if (record.state != Record::State::handled)
-        return {JobFailure(message), type, std::string(fields)};
-    const auto hint = fmt::format(
-        "the job has gone on after this failure of step \"{}\", so the step is not tried again. To try it "
-        "again, use \"rowq redrive {} --from-step {}\"",
-        record.name.name, job, shell_word(record.name.label()));
-    return {JobFailure(message, dead_letter(), hint), type, std::string(fields)};
-}
-
-StepFailed failure_from_current_exception() try { throw; } catch (const StepFailed& failure) {
-    return failure;
-} catch (const JobFailure& failure) {
-    return {failure, typeid(failure).name(), "", std::current_exception()};
-} catch (const std::exception& error) {
-    return {JobFailure(error.what()), typeid(error).name(), "", std::current_exception()};
-} catch (...) {
-    return {JobFailure("the step threw an exception that is not a std::exception"), ""};
+// Returns the job's policy, with what the step has chosen for itself.
+consume::JobPolicy policy_of_step(consume::JobPolicy policy, const StepOptions& options) {
+    auto& [first, max] = policy.backoff;
+    if (options.max_attempts) policy.max_attempts = options.max_attempts;
+    if (options.max_backoff) max = *options.max_backoff;
+    if (options.backoff) first = *options.backoff, max = std::max(first, max);
+    return policy;
 }
 
 } // namespace
 
-StepCall::StepCall(
-    std::shared_ptr<Run> run, Branch branch, std::string_view name, const StepOptions& options)
-    : options_(checked_step_options(*run, name, options)),
-      call_(std::move(run), std::move(branch), StepName::Type::step, name, arguments_of(options)) {
-    if (!call_.is_replay()) {
-        begin_attempt();
-    } else if (call_.record.state != Record::State::done) {
-        throw replayed_failure(call_.record, call_.run->key);
+OpenSteps::OpenSteps(
+    std::shared_ptr<Run> run, std::string_view name, const std::optional<Names>& members,
+    const StepOptions& options)
+    : options_(checked(run->store, options)),
+      call_(run, checked_call(run->store, name, options.key, members), members.value_or(Names())),
+      is_replay_(call_.entry.has_ended()) {
+    if (call_.record.state == State::in_transaction) reject_own_commit();
+    if (!members) records_.push_back(&call_.record);
+    for (const auto& member : members.value_or(Names()))
+        records_.push_back(&call_.entry.members.at(member));
+    if (members && call_.record.stored_as == 0) call_.end(State::done, call_.record.value);
+    choose_attempts();
+}
+
+// The job runs when its earliest retry is due, or sooner at an operator's request. Other steps keep their delays.
+void OpenSteps::choose_attempts() {
+    const auto due_at = [](const Record* step) { return step->until.value_or(Timestamp()); };
+    auto earliest = Timestamp::max();
+    for (const auto* step : records_) {
+        if (!step->has_ended()) earliest = std::min(earliest, due_at(step));
+    }
+    const auto limit = std::max(earliest, call_.store.now());
+    for (std::size_t i = 0; i < records_.size(); ++i) {
+        if (!records_[i]->has_ended() && due_at(records_[i]) <= limit) unstarted_.push_back(i);
     }
 }
 
-// The handler may go on without the step, as after a timeout of its own. Then a replay must not run it either.
-StepCall::~StepCall() {
-    if (!is_running_ || run().halted_by()) return;
-    call_.fail(encode_failure({JobFailure("the step was abandoned before it ended"), ""}));
+// Nothing tells whether the step's work was done, so the handler must not go on as if it had failed.
+OpenSteps::~OpenSteps() {
+    if (has_ended_) return;
+    halt_on_exception([&] {
+        if (first_failure_) run().recorder.job()->report_failed_step(*first_failure_, false);
+        run().recorder.check_stop();
+        throw JobFailure(fmt::format(
+            "{} was abandoned before it ended: put a time limit inside the step",
+            call_.record.call.described()));
+    });
 }
 
-std::optional<std::string> StepCall::replayed_value() {
-    if (!call_.is_replay()) return std::nullopt;
-    return std::move(call_.record.value).value_or("");
+void OpenSteps::halt_on_exception(const std::function<void()>& work) const noexcept try {
+    work();
+} catch (...) {
+    run().gate.halt(std::current_exception());
 }
 
-void StepCall::begin_attempt() {
-    if (call_.record.failed_attempts > 0) call_.sleep_until(call_.record.retry_at);
-    call_.begin();
-    is_running_ = true;
+std::size_t OpenSteps::unstarted() const {
+    const std::lock_guard lock(mutex_);
+    return unstarted_.size();
+}
+
+std::optional<std::size_t> OpenSteps::next() noexcept {
+    std::unique_lock lock(mutex_);
+    if (unstarted_.empty()) return std::nullopt;
+    const auto index = unstarted_.front();
+    unstarted_.pop_front();
+    lock.unlock();
+    halt_on_exception([&] { run().recorder.check_stop_in_database(); });
+    return run().gate.admits_work() ? std::optional(index) : std::nullopt;
 }
 
 // Another attempt would produce the same value.
-void StepCall::check_size(const std::string& value) const {
+void OpenSteps::check_size(const Record& step, const std::string& value) const {
     if (value.size() <= max_value_bytes) return;
     run().recorder.kill_job(
-        too_large(fmt::format("the value of step \"{}\"", call_.record.name.name), value.size()));
+        too_large(fmt::format("the value of step \"{}\"", step.label()), value.size()));
 }
 
-std::string StepCall::finish(std::string value) {
-    is_running_ = false;
-    check_size(value);
-    call_.succeed(std::move(value));
-    return std::move(call_.record.value).value_or("");
+void OpenSteps::finish(std::size_t index, std::string value) noexcept {
+    halt_on_exception([&] {
+        auto step = record(index);
+        check_size(step, value);
+        step.state = State::done;
+        step.value = std::move(value);
+        step.until.reset();
+        record(index) = run().recorder.store(std::move(step));
+    });
 }
 
 // A step that fails while its job has to stop has probably only obeyed the stop token. A handler must not
 // compensate for that.
-bool StepCall::fail(const StepFailed& failure) {
-    run().recorder.check_stop();
-    auto& record = call_.record;
-    const auto chosen = failure.outcome().value_or(retry());
-    if (!consume::is_retry(chosen) || record.failed_attempts >= options_.max_attempts - 1) {
-        is_running_ = false;
-        call_.fail(encode_failure(failure));
-        return false;
-    }
-    ++record.failed_attempts;
-    const Backoff backoff{options_.backoff, std::max(options_.backoff, options_.max_backoff)};
-    const std::chrono::microseconds delay =
-        chosen == retry() ? backoff.delay(record.failed_attempts, call_.store.timeline().jitter())
-                          : chosen.delay();
-    record.retry_at = call_.store.now() + std::min<std::chrono::microseconds>(delay, max_duration);
-    record.value = encode_failure(failure);
-    run().recorder.store(record);
-    begin_attempt();
-    return true;
-}
-
-std::string StepCall::execute(const std::function<std::string(Tx&)>& body) {
-    if (auto value = replayed_value()) return std::move(*value);
-    for (;;) {
-        bool is_in_body = false;
-        std::optional<StepFailed> failure;
-        try {
-            return db::retry_on_conflict(nullptr, [&] { return attempt(body, is_in_body); });
-        } catch (...) {
-            if (!is_in_body) run().recorder.halt(std::current_exception());
-            failure = failure_from_current_exception();
-        }
-        if (!fail(*failure)) throw StepFailed(*failure);
-    }
-}
-
-std::string StepCall::attempt(const std::function<std::string(Tx&)>& body, bool& is_in_body) {
-    const auto database = call_.store.database();
-    std::shared_ptr<void> reservation;
-    std::unique_ptr<db::PooledTransaction> open; // rolls back unless committed
-    const auto writes = std::make_shared<db::HandlerTransaction>([&]() -> db::Connection& {
-        reservation = run().context->reserve_connection();
-        open = database->open_transaction({.isolation = call_.store.described().isolation()});
-        return open->session();
+void OpenSteps::fail(std::size_t index, const StepFailed& failure, Outcome outcome) noexcept {
+    halt_on_exception([&] {
+        run().recorder.check_stop();
+        const auto& details = failure.details();
+        if (details.size() > StepFailed::max_bytes || !nlohmann::json::accept(details))
+            run().recorder.kill_job(fmt::format(
+                "the details with which step \"{}\" has failed must be JSON of at most {} bytes",
+                printable(record(index).label()), StepFailed::max_bytes));
+        store_failure(record(index), failure, outcome);
     });
-    is_in_body = true;
-    auto value = [&] {
-        const std::shared_ptr<void> leave(nullptr, [&, outer = Run::in_step](void*) {
-            Run::in_step = outer;
-            writes->close();
-        });
-        Run::in_step = &run();
-        auto tx = Access::make<Tx>(writes);
-        return body(tx);
-    }();
-    writes->check_committable();
-    is_in_body = false;
-    if (!open) return finish(std::move(value));
-
-    check_size(value);
-    const bool is_first = store_in(*open, value);
-    is_running_ = false;
-    open.reset();
-    if (!is_first) return run().recorder.first_value(call_.record).value_or("");
-    run().recorder.stored(call_.record);
-    writes->committed();
-    return value;
 }
 
-// Commits, unless another worker has stored the step. The step's row is inserted last, so that a frozen worker
-// does not hold up its successor. If the job's row is still unfinished after that, retention cannot have deleted
-// an earlier row of the step, and so the writes commit exactly once.
-bool StepCall::store_in(db::PooledTransaction& open, std::string value) {
-    auto& store = call_.store;
-    const auto& sql = store.statements();
-    auto record = call_.record; // stays as it is if a conflict leads to another try
-    record.state = Record::State::done;
-    record.value = std::move(value);
-    auto last = run().recorder.statements_to_store(record);
-    const auto insert = last.size() - 1;
-    const bool has_snapshot = !sql.table().dialect.capabilities().single_writer &&
-                              store.described().isolation() > Isolation::read_committed;
-    if (!has_snapshot) last.push_back(store.bound(sql.select_jobs({&run().id, 1})));
-    const auto results = open.session().run(
-        claim::effect_calls(last), {.limits = {.idle = db::default_idle_timeout}});
-    const bool is_first = results[insert].affected > 0;
-    if (is_first) {
-        const auto rows =
-            has_snapshot ? Reader(store).jobs({run().key}) : store.read_jobs(results.back());
-        if (rows.empty() || rows.begin()->second.state == lifecycle::State::done ||
-            rows.begin()->second.incarnation != record.name.incarnation)
-            run().recorder.reject_ended();
-        open.commit();
+void OpenSteps::store_failure(Record& step, const StepFailed& failure, Outcome outcome) {
+    const auto job = run().recorder.job();
+    const bool is_snooze = outcome.kind() == Outcome::Kind::snooze;
+    auto failed = step;
+    if (!is_snooze) {
+        ++failed.failed_attempts;
+        failed.value = encode_failure(failure);
     }
-    call_.record = std::move(record);
-    return is_first;
+    const auto policy = policy_of_step(job->policy(), options_);
+    if (outcome == retry())
+        outcome = policy.after_failure(failed.failed_attempts, call_.store.timeline().jitter());
+    outcome = policy.capped(outcome, failed.failed_attempts);
+    const bool is_final = !consume::has_delay(outcome);
+    failed.state = is_final ? State::failed : State::open;
+    failed.until = is_final ? std::nullopt : std::optional(call_.store.now() + outcome.delay());
+    step = run().recorder.store(std::move(failed));
+    if (is_snooze) return;
+
+    const auto reported =
+        consume::as_job_failure(failure_of(step), is_final ? dead_letter() : outcome);
+    std::unique_lock lock(mutex_);
+    if (!is_final && !first_failure_) {
+        first_failure_ = reported;
+        return;
+    }
+    lock.unlock();
+    job->report_failed_step(reported, false);
+}
+
+std::vector<StepResult> OpenSteps::end() {
+    run().gate.throw_if_halted();
+    std::vector<StepResult> results;
+    std::optional<Timestamp> next_attempt;
+    for (const auto* step : records_) {
+        if (step->state == State::done)
+            results.push_back({step->value.value_or("")});
+        else if (step->state == State::failed)
+            results.push_back({.failure = failure_of(*step)});
+        else if (step->until)
+            next_attempt = std::min(next_attempt.value_or(Timestamp::max()), *step->until);
+        else
+            throw Interrupted(); // the handler has ended before this step could start
+    }
+    has_ended_ = true;
+    if (first_failure_) run().recorder.job()->report_failed_step(*first_failure_, true);
+    consume::Postponed postponed{.failure = first_failure_};
+    if (next_attempt) {
+        const auto delay = *next_attempt - call_.store.now();
+        postponed.outcome = first_failure_ ? retry_after(delay) : snooze(delay);
+    }
+    if (next_attempt || (!is_replay_ && run().context->replays->begin_for(run().id)))
+        run().recorder.halt(std::make_exception_ptr(postponed));
+    return results;
+}
+
+std::vector<StepStatement> OpenSteps::statements_to_change(Record changed) {
+    auto& store = call_.store;
+    const auto from = store.promise_of(run().key, uncommitted_.value());
+    changed.version = run().recorder.next_version();
+    uncommitted_ = std::move(changed);
+    const auto to = store.promise_of(run().key, *uncommitted_);
+    return {
+        {sql::change_step_as_text(store.statements(), from, to)},
+        {sql::select_step_as_text(store.statements(), to), true}};
+}
+
+std::vector<StepStatement> OpenSteps::first_statements() {
+    call_.record.until.reset();
+    halting_on_errors(run(), [&] {
+        call_.end(State::open, call_.record.value);
+        run().recorder.check_stop_in_database();
+    });
+    auto marked = uncommitted_.emplace(call_.record);
+    marked.state = State::in_transaction;
+    marked.value.reset();
+    auto statements = statements_to_change(std::move(marked));
+    // A missing table would look like any other error of the step. On SQLite it has to, because a transaction that
+    // reads first cannot wait for the write lock.
+    const auto& sql = call_.store.statements();
+    if (!sql.table().dialect.capabilities().single_writer)
+        statements.insert(
+            statements.begin(), {sql.control().select_if_exists(sql::promises_table), true});
+    return statements;
+}
+
+std::vector<StepStatement> OpenSteps::last_statements(std::string value) {
+    check_size(call_.record, value);
+    const auto visible =
+        halting_on_errors(run(), [&] { return run().recorder.read(call_.record); });
+    if (visible.state == State::in_transaction) reject_own_commit();
+    auto done = call_.record;
+    done.state = State::done;
+    done.value = std::move(value);
+    return statements_to_change(std::move(done));
+}
+
+void OpenSteps::end_transaction() noexcept {
+    halt_on_exception([&] {
+        auto stored = run().recorder.read(call_.record);
+        if (stored.version == call_.record.version)
+            run().recorder.kill_job(fmt::format(
+                "{} cannot commit on its connection. Either that is not to the queue's database, "
+                "or the step's function has rolled back: raise an error instead",
+                call_.record.call.described()));
+        if (stored.version != uncommitted_.value().version || stored.state != State::done)
+            throw Interrupted(); // another worker has the step
+        run().recorder.stored_elsewhere(stored);
+        call_.record = std::move(stored);
+    });
+}
+
+void OpenSteps::reject_own_commit() const {
+    run().recorder.kill_job(fmt::format(
+        "the function of {} has committed, so its writes are not tied to its value: leave the "
+        "commit to rowq. Check those writes, and then use \"rowq redrive {} --from-step {}\"",
+        call_.record.call.described(), run().key, printable(shell_word(call_.record.label()))));
 }
 
 } // namespace rowq::detail::workflow

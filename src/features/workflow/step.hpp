@@ -1,38 +1,61 @@
-// Runs a step: replays its outcome, or lets its caller make attempts and stores what comes of them.
+// Runs a step or several parallel ones: replays their outcomes, or lets a caller make attempts and stores them.
+//
+// A step makes one attempt per run. If it fails and has attempts left, its job is postponed, and a replay comes
+// back to it. The handler sees a failure only after it has been stored for good.
 #pragma once
 
 #include "features/workflow/call.hpp"
+#include "foundation/base/backoff.hpp"
 
 namespace rowq::detail::workflow {
 
-// Implements rowq::Step, whose comments apply.
-class StepCall {
+// Implements rowq::StepCall, whose comments apply.
+class OpenSteps {
 public:
-    // Throws StepFailed if a failure is replayed.
-    StepCall(
-        std::shared_ptr<Run> run, Branch branch, std::string_view name, const StepOptions& options);
-    ~StepCall();
-    StepCall(const StepCall&) = delete;
-    StepCall& operator=(const StepCall&) = delete;
+    // `members`: those of a parallel call.
+    OpenSteps(
+        std::shared_ptr<Run> run, std::string_view name, const std::optional<Names>& members,
+        const StepOptions& options);
+    ~OpenSteps();
+    OpenSteps(const OpenSteps&) = delete;
+    OpenSteps& operator=(const OpenSteps&) = delete;
 
+    [[nodiscard]] std::optional<std::size_t> next() noexcept;
+    void finish(std::size_t index, std::string value) noexcept;
+    void fail(std::size_t index, const StepFailed& failure, Outcome outcome) noexcept;
+    [[nodiscard]] std::vector<StepResult> end();
+
+    // The step's row is stored as open beforehand, and the application's transaction updates it by its version. So
+    // the update finds no row in another database, or once another worker has taken the step over. It needs no
+    // lock on the job's row, and works with every claim strategy and isolation level.
+    [[nodiscard]] std::vector<StepStatement> first_statements();
+    [[nodiscard]] std::vector<StepStatement> last_statements(std::string value);
+    void end_transaction() noexcept;
+
+    [[nodiscard]] std::size_t unstarted() const;
     [[nodiscard]] Run& run() const noexcept { return *call_.run; }
-    [[nodiscard]] std::optional<std::string> replayed_value();
-    std::string finish(std::string value);
-    [[nodiscard]] bool fail(const StepFailed& failure);
+    [[nodiscard]] Record& record(std::size_t index) const { return *records_.at(index); }
+    void check_size(const Record& step, const std::string& value) const;
 
-    // Makes all attempts with a function that may write in a transaction.
-    std::string execute(const std::function<std::string(Tx&)>& body);
+    // Calls `work`, and halts the run with whatever it throws.
+    void halt_on_exception(const std::function<void()>& work) const noexcept;
 
 private:
-    void begin_attempt();
-    void check_size(const std::string& value) const;
-    [[nodiscard]] std::string attempt(
-        const std::function<std::string(Tx&)>& body, bool& is_in_body);
-    [[nodiscard]] bool store_in(db::PooledTransaction& open, std::string value);
+    void choose_attempts();
+    void store_failure(Record& step, const StepFailed& failure, Outcome outcome);
+    [[nodiscard]] std::vector<StepStatement> statements_to_change(Record changed);
+    [[noreturn]] void reject_own_commit() const;
 
     const StepOptions options_;
     Call call_;
-    bool is_running_ = false;
+    std::vector<Record*> records_; // in the caller's order; each is used by one thread at a time
+    bool is_replay_ = false;
+    bool has_ended_ = false;
+    std::optional<Record> uncommitted_; // the step's row, as the application's transaction sees it
+
+    mutable std::mutex mutex_; // guards what follows
+    std::deque<std::size_t> unstarted_;
+    std::optional<JobFailure> first_failure_; // of those that are retried; the run ends with it
 };
 
 } // namespace rowq::detail::workflow

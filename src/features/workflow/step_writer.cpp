@@ -1,6 +1,7 @@
 #include "features/workflow/step_writer.hpp"
 
 #include "foundation/runtime/deadline.hpp"
+#include "storage/sql/workflow/steps.hpp"
 #include "storage/sql/workflow/workflow_queries.hpp"
 
 #include <algorithm>
@@ -55,8 +56,9 @@ void StepWriter::end_write(const std::vector<Queued*>& steps, const std::set<Id>
 }
 
 bool StepWriter::write_alone(const Request& request) const {
-    const auto insert = store_->statements().add_step_if_job_may_go_on(
-        request.step, request.job, request.attempt, request.reads_cancel_requests);
+    const auto insert = sql::add_step_if_job_may_go_on(
+        store_->statements(), request.step, request.job, request.attempt,
+        request.reads_cancel_requests);
     return store_->write({store_->bound(insert)}).front().affected > 0;
 }
 

@@ -7,6 +7,8 @@
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/conflict_retry.hpp"
 #include "storage/sql/schema/column_types.hpp"
+#include "storage/sql/workflow/promises.hpp"
+#include "storage/sql/workflow/steps.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -255,14 +257,14 @@ Effects Store::store_record(const std::string& job, const Record& record) {
 }
 
 claim::Effect Store::remove_record(const std::string& job, const Record& record) {
-    return bound(statements().remove_step(
-        {.owner = owner::of(owner::steps, job),
-         .name = record.name.text(),
-         .ordinal = record.stored_as}));
+    return bound(sql::remove_step(
+        statements(), {.owner = owner::of(owner::steps, job),
+                       .name = record.key.text(),
+                       .ordinal = record.stored_as}));
 }
 
 claim::Effect Store::start_record(const std::string& job, const std::string& incarnation) {
-    const Record start{.name = {incarnation, StepName::Type::start, 0, ""}, .ended = next_serial()};
+    const Record start{.key = {incarnation, RecordKey::Type::start}, .version = next_serial()};
     return store_record(job, start).front();
 }
 
@@ -288,9 +290,9 @@ Effects Store::close_job_group(const std::string& name, ResultState state) {
         .state = state,
         .changed_at = now(),
         .check_at = now() + default_keep_result};
-    Effects changes{bound(statements().change_state(closed, ResultState::pending))};
+    Effects changes{bound(sql::change_state(statements(), closed, ResultState::pending))};
     if (state != ResultState::done)
-        changes.push_back(bound(statements().change_state(closed, ResultState::done)));
+        changes.push_back(bound(sql::change_state(statements(), closed, ResultState::done)));
     wake_waiters(*this, closed.owner, changes);
     return changes;
 }

@@ -2,6 +2,7 @@
 
 #include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "features/workflow/signals.hpp"
+#include "storage/sql/workflow/job_groups.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -13,6 +14,8 @@ namespace rowq::detail::workflow {
 using sql::WorkflowSql;
 
 namespace {
+
+using State = Record::State;
 
 Timestamp recorded_time(std::string_view value) {
     return clamped_time<std::chrono::microseconds>(take_number(value));
@@ -59,7 +62,7 @@ std::vector<JobResult> present_results(Store& store, const Names& owners) {
     return reader.results(owners, reader.promises(owners, true));
 }
 
-// An await has no name of its own, so it is named after its jobs.
+// A wait for jobs has no name of its own, so it is named after its jobs.
 std::string name_of_await(const Names& owners) {
     std::set<std::string> jobs;
     for (const auto& one : owners) jobs.insert(owner::subject(one));
@@ -73,21 +76,22 @@ std::string name_of_await(const Names& owners) {
 } // namespace
 
 // A negative duration is that of a wait until a time that has passed by now.
-std::string Waiter::time_after(std::string_view what, std::chrono::milliseconds duration) const {
+Timestamp Waiter::time_after(std::string_view what, std::chrono::milliseconds duration) const {
     duration = std::max(duration, {});
     store_.check_duration(what, duration);
-    return std::to_string((store_.now() + duration).time_since_epoch().count());
+    return store_.now() + duration;
 }
 
 void Waiter::sleep(std::string_view name, std::chrono::milliseconds duration) {
     store_.check_name("a sleep", name);
-    auto end = time_after("a sleep", duration);
-    Call call(run_, branch_, StepName::Type::sleep, name);
-    if (!call.is_replay()) {
-        call.begin();
-        call.succeed(std::move(end));
+    const auto end = time_after("a sleep", duration);
+    Call call(run_, {CallName::Type::sleep, std::string(name)});
+    if (!call.record.has_ended()) {
+        call.record.until = end;
+        call.end(State::done, std::nullopt);
     }
-    call.sleep_until(recorded_time(call.record.value.value_or("")));
+    if (call.record.until > store_.now())
+        call.suspend({{.owner = owner::of(owner::sleep, name), .until = call.record.until}});
 }
 
 std::string Waiter::owner_of(const WaitTarget& target) const {
@@ -103,11 +107,10 @@ std::optional<std::string> Waiter::wait_for(const WaitTarget& event_or_signal, T
     const Names owners{owner_of(event_or_signal)};
     const bool is_event = event_or_signal.type == WaitTarget::Type::event;
     Call call(
-        run_, branch_, is_event ? StepName::Type::event : StepName::Type::signal,
-        event_or_signal.name);
-    if (!call.is_replay()) answer_with_first(call, owners, timeout);
-    if (is_event && call.record.value) run_->note_receipt(owners.front(), call.record.ended);
-    return std::move(call.record.value);
+        run_, {is_event ? CallName::Type::event : CallName::Type::signal, event_or_signal.name});
+    if (!call.record.has_ended()) answer_with_first(call, owners, timeout);
+    if (is_event && call.record.value) run_->note_receipt(owners.front(), call.record.version);
+    return call.record.value;
 }
 
 std::optional<Winner> Waiter::wait_for_any(
@@ -118,19 +121,18 @@ std::optional<Winner> Waiter::wait_for_any(
             "a job can wait for the first of 1 to {} events, signals and jobs", max_parents));
     Names owners;
     for (const auto& target : targets) owners.push_back(owner_of(target));
-    Call call(run_, branch_, StepName::Type::any, name);
-    if (!call.is_replay()) answer_with_first(call, owners, timeout);
+    Call call(run_, {CallName::Type::any, std::string(name)});
+    if (!call.record.has_ended()) answer_with_first(call, owners, timeout);
     if (!call.record.value) return std::nullopt;
 
     std::string_view value = *call.record.value;
     const auto first = take_field(value);
     const auto index = static_cast<std::size_t>(std::ranges::find(owners, first) - owners.begin());
     if (index == owners.size())
-        run_->recorder.kill_job(printable(fmt::format(
-            "the wait \"{}\" has ended with \"{}\", for which it no longer waits: restore that, or give the "
-            "wait a new name",
+        throw JobFailure(printable(fmt::format(
+            "the wait \"{}\" has ended with \"{}\", for which it no longer waits: restore that",
             name, owner::display_name(first))));
-    if (first.starts_with(owner::event)) run_->note_receipt(first, call.record.ended);
+    if (first.starts_with(owner::event)) run_->note_receipt(first, call.record.version);
     if (!first.starts_with(owner::job)) return Winner{index, targets[index], std::string(value)};
     const auto result = as_recorded(present_results(store_, {first}), value).front();
     return Winner{index, targets[index], result.value.value_or(""), result};
@@ -138,11 +140,8 @@ std::optional<Winner> Waiter::wait_for_any(
 
 // The times of the promises decide, not the time at which a worker gets to look at them.
 void Waiter::answer_with_first(Call& call, const Names& owners, Timeout timeout) {
-    call.begin();
-    std::optional<Timestamp> until;
-    if (timeout)
-        until = recorded_time(run_->recorder.find_or_store(
-            call.record.name.deadline().value(), time_after("a timeout", *timeout)));
+    if (timeout && !call.record.until) call.record.until = time_after("a timeout", *timeout);
+    const auto until = call.record.until;
     Names jobs;
     std::vector<Wait> waits;
     for (const auto& one : std::set(owners.begin(), owners.end())) {
@@ -158,10 +157,10 @@ void Waiter::answer_with_first(Call& call, const Names& owners, Timeout timeout)
         if (winner && (!has_timed_out || winner->changed_at <= until)) {
             if (accept(call, *winner)) return;
         } else if (has_timed_out) {
-            return call.fail(std::nullopt);
+            return call.end(State::failed, std::nullopt);
         } else {
             if (!jobs.empty()) reject_jobs_ordered_behind(jobs);
-            call.wait(waits);
+            call.suspend(waits);
         }
     }
 }
@@ -188,7 +187,7 @@ bool Waiter::accept(Call& call, const Promise& winner) {
     auto value = winner.owner.starts_with(owner::job)
                      ? encode_failed_jobs({store_.result_of(winner)})
                      : winner.value.value_or("");
-    if (call.record.name.type == StepName::Type::any) value.insert(0, as_field(winner.owner));
+    if (call.record.call.type == CallName::Type::any) value.insert(0, as_field(winner.owner));
     if (winner.owner.starts_with(owner::signal))
         return consume_signal(call, winner, std::move(value));
     // The answer could never change, so a loop around this wait would spin.
@@ -197,11 +196,8 @@ bool Waiter::accept(Call& call, const Promise& winner) {
             "the job waits again for the event \"{}\", which it has received and which is sent only once: "
             "use a signal for a message that repeats, or put a round number into the name",
             printable(owner::subject(winner.owner))));
-    call.record.ended = winner.ordinal; // at least, even if the sender's clock is ahead
-    if (winner.state == ResultState::done)
-        call.succeed(std::move(value));
-    else
-        call.fail(std::move(value));
+    call.record.version = winner.ordinal; // at least, even if the sender's clock is ahead
+    call.end(winner.state == ResultState::done ? State::done : State::failed, std::move(value));
     return true;
 }
 
@@ -214,9 +210,9 @@ void Waiter::reject_jobs_ordered_behind(const Names& owners) const {
             jobs.push_back(owner::subject(one));
             continue;
         }
-        for (const auto& member :
-             WorkflowSql::read_promises(store_.read(store_.statements().sample_members(
-                 owner::subject(one), std::array{ResultState::pending}, INT32_MAX))))
+        for (const auto& member : WorkflowSql::read_promises(store_.read(sql::sample_members(
+                 store_.statements(), owner::subject(one), std::array{ResultState::pending},
+                 INT32_MAX))))
             jobs.push_back(owner::subject(member.owner));
     }
     auto rows = Reader(store_).jobs(jobs);
@@ -256,21 +252,13 @@ std::vector<Wait> Waiter::keep_results(const Names& owners) {
     return waits;
 }
 
-void Waiter::wait_for_all(const Call& call, const std::vector<Wait>& waits) {
+void Waiter::wait_for_all(Call& call, const std::vector<Wait>& waits) {
     Names owners;
     for (const auto& wait : waits) owners.push_back(wait.owner);
-    for (;;) {
-        const auto outcomes = Reader(store_).outcomes(owners);
-        auto pending_last = waits; // Branches lets the last one stand in for all
-        const auto has_ended = [&](const Wait& one) {
-            return judge({&one, 1}, outcomes, store_.now()).kind == Verdict::Kind::ready;
-        };
-        if (std::stable_partition(pending_last.begin(), pending_last.end(), has_ended) ==
-            pending_last.end())
-            return;
-        reject_jobs_ordered_behind(owners);
-        call.wait(std::move(pending_last));
-    }
+    if (judge(waits, Reader(store_).outcomes(owners), store_.now()).kind == Verdict::Kind::ready)
+        return;
+    reject_jobs_ordered_behind(owners);
+    call.suspend(waits);
 }
 
 std::vector<JobResult> Waiter::wait_for_jobs(const std::vector<Id>& jobs) {
@@ -279,45 +267,40 @@ std::vector<JobResult> Waiter::wait_for_jobs(const std::vector<Id>& jobs) {
             "a job can wait for at most {} jobs at once: use a job group", max_parents));
     Names owners;
     for (const auto& job : jobs) owners.push_back(owner::of(owner::job, store_.key_of(job)));
-    Call call(run_, branch_, StepName::Type::jobs, name_of_await(owners));
-    if (call.is_replay())
+    Call call(run_, {CallName::Type::jobs, name_of_await(owners)});
+    if (call.record.has_ended())
         return as_recorded(present_results(store_, owners), call.record.value.value_or(""));
-    call.begin();
     const auto waits = keep_results(owners);
     for (;;) { // a redrive can come between the two readings
         wait_for_all(call, waits);
         auto results = present_results(store_, owners);
         if (std::ranges::count(results, ResultState::pending, &JobResult::state) > 0) continue;
         const auto failed = encode_failed_jobs(results);
-        if (!failed.empty()) call.fail(failed);
+        call.end(failed.empty() ? State::done : State::failed, failed);
         return as_recorded(std::move(results), failed);
     }
 }
 
 JobGroupStatus Waiter::wait_for_job_group(const std::string& name) {
     store_.check_name("a job group", name);
-    Call call(run_, branch_, StepName::Type::job_group, name);
-    if (call.is_replay()) {
-        const auto value = call.record.value.value_or("");
-        std::string_view fields = value;
-        return {
-            .name = name,
-            .closed = true,
-            .cancelled = take_number(fields) != 0,
-            .done = take_number(fields),
-            .failed = take_number(fields)};
-    }
-    call.begin();
-    const auto waits = keep_results({owner::of(owner::job_group, name)});
-    for (;; call.wait(waits)) { // a redrive can come between the two readings
+    Call call(run_, {CallName::Type::job_group, name});
+    if (!call.record.has_ended()) {
+        const auto waits = keep_results({owner::of(owner::job_group, name)});
         wait_for_all(call, waits);
-        auto group = Reader(store_).job_group(name);
-        if (!group.complete()) continue;
-        if (!group.succeeded())
-            call.fail(
-                fmt::format("{1:d}{0}{2}{0}{3}", '\0', group.cancelled, group.done, group.failed));
-        return group;
+        const auto group = Reader(store_).job_group(name);
+        if (!group.complete()) call.suspend(waits); // a redrive has come between the two readings
+        call.end(
+            group.succeeded() ? State::done : State::failed,
+            fmt::format("{1:d}{0}{2}{0}{3}", '\0', group.cancelled, group.done, group.failed));
     }
+    const auto value = call.record.value.value_or("");
+    std::string_view fields = value;
+    return {
+        .name = name,
+        .closed = true,
+        .cancelled = take_number(fields) != 0,
+        .done = take_number(fields),
+        .failed = take_number(fields)};
 }
 
 // A step may ask for the parents too, so this is no Call, and all uses share one record.

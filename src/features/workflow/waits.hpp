@@ -1,7 +1,7 @@
 // The waits of rowq::Workflow, whose comments apply.
 //
 // What a wait looks at can change later: an event comes after the timeout, or a dead child is redriven. So the
-// answer is recorded like the outcome of a step, and a timeout or a failed job counts as a failure; see Journal.
+// answer is an entry of the journal, in which a timeout or a failed job counts as a failure.
 #pragma once
 
 #include "features/workflow/call.hpp"
@@ -13,10 +13,7 @@ class Waiter {
 public:
     using Timeout = std::optional<std::chrono::milliseconds>;
 
-    Waiter(std::shared_ptr<Run> run, Branch branch)
-        : run_(std::move(run)), branch_(std::move(branch)) {
-        require_waiting(*run_);
-    }
+    explicit Waiter(std::shared_ptr<Run> run) : run_(std::move(run)) {}
 
     void sleep(std::string_view name, std::chrono::milliseconds duration);
     std::optional<std::string> wait_for(const WaitTarget& event_or_signal, Timeout timeout);
@@ -27,17 +24,16 @@ public:
 
 private:
     [[nodiscard]] std::string owner_of(const WaitTarget& target) const;
-    [[nodiscard]] std::string time_after(
+    [[nodiscard]] Timestamp time_after(
         std::string_view what, std::chrono::milliseconds duration) const;
     void answer_with_first(Call& call, const Names& owners, Timeout timeout);
     [[nodiscard]] std::optional<Promise> earliest_of(const Names& owners);
     [[nodiscard]] bool accept(Call& call, const Promise& winner);
     [[nodiscard]] std::vector<Wait> keep_results(const Names& owners);
-    void wait_for_all(const Call& call, const std::vector<Wait>& waits);
+    void wait_for_all(Call& call, const std::vector<Wait>& waits);
     void reject_jobs_ordered_behind(const Names& owners) const;
 
     const std::shared_ptr<Run> run_;
-    const Branch branch_;
     Store& store_ = run_->store;
 };
 

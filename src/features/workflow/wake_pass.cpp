@@ -3,6 +3,9 @@
 #include "features/workflow/effects.hpp"
 #include "features/workflow/wakeups.hpp"
 #include "storage/sql/claims/settlement.hpp"
+#include "storage/sql/workflow/jobs.hpp"
+#include "storage/sql/workflow/promises.hpp"
+#include "storage/sql/workflow/waits.hpp"
 
 #include <fmt/format.h>
 
@@ -63,13 +66,13 @@ Names WakePass::jobs_for(const std::set<std::string>& subjects) {
     }
     // Judging a few waiting jobs costs less than looking for the waiters of many results.
     if (const auto few = std::bit_floor(std::min(owners.size(), page_size) / 16); few > 1) {
-        const auto all = reader_.read(sql_.active_waits_from(INT64_MAX, few));
+        const auto all = reader_.read(sql::active_waits_from(sql_, INT64_MAX, few));
         if (all.rows() < few) owners.clear();
         for (std::size_t i = 0; owners.empty() && i < all.rows(); ++i)
             jobs.insert(as_text(all.at(i, 1)).value_or(""));
     }
     for_each_page(owners, [&](auto page) {
-        for (const auto& job : reader_.read(sql_.waiting_for(page)).values)
+        for (const auto& job : reader_.read(sql::waiting_for(sql_, page)).values)
             jobs.insert(as_text(job).value_or(""));
     });
     Names all_jobs(deadlines_.begin(), deadlines_.end());
@@ -106,8 +109,8 @@ void WakePass::end_leftover_waits(
                                   ? !reader_.sees_all_jobs()
                                   : row->second.has_wait_mark && store_.may_run_again(row->second);
         if (!may_wait)
-            effects_.push_back(store_.bound(
-                sql_.end_waits(one.first, now_ + recheck_interval, one.second.front().version)));
+            effects_.push_back(store_.bound(sql::end_waits(
+                sql_, one.first, now_ + recheck_interval, one.second.front().version)));
         return !may_wait;
     });
 }
@@ -185,8 +188,8 @@ void WakePass::plan_expiries(const StoredJobs& rows, Plan& planned) {
 // each push that found one has committed its new member, and a later push finds none.
 bool WakePass::are_groups_complete(std::span<const Wait> waits) {
     const auto is_confirmed = [&](const Promise& group) {
-        const auto lock =
-            sql_.select_promises({&group.owner, 1}, false, WorkflowSql::Lock::exclusive_or_skip);
+        const auto lock = sql::select_promises(
+            sql_, {&group.owner, 1}, false, sql::PromiseLock::exclusive_or_skip);
         if (reader_.read(lock).rows() == 0) return false;
         const auto member = reader_.find_blocking_member(owner::subject(group.owner));
         return !member ||
@@ -212,8 +215,8 @@ void WakePass::apply(const Plan& planned) {
     std::vector<Id> ids;
     for (const auto& one : planned) ids.push_back(store_.id_of(keys.emplace_back(one.first)));
     const Effects reads{
-        store_.bound(sql_.select_jobs(ids, WorkflowSql::Lock::exclusive_or_skip)),
-        store_.bound(sql_.waits_of(keys, true))};
+        store_.bound(sql::select_jobs(sql_, ids, sql::PromiseLock::exclusive_or_skip)),
+        store_.bound(sql::waits_of(sql_, keys, true))};
     const auto results = in_->run(claim::effect_calls(reads));
     const auto locked = store_.read_jobs(results[0]);
     std::set<std::pair<std::string, std::int64_t>> versions;
@@ -274,7 +277,7 @@ void WakePass::change(const StoredJob& job, const Planned& planned) {
     } else {
         inputs.due_at = std::max(planned.waits.front().due_at, now_);
     }
-    effects_.push_back(store_.bound(sql_.change_job(next), std::move(inputs)));
+    effects_.push_back(store_.bound(sql::change_job(sql_, next), std::move(inputs)));
     add_event_effects(store_, planned.event, job, effects_, std::move(details));
     changes_.push_back({job, planned.event});
 }

@@ -2,11 +2,12 @@
 #include "features/workflow/workflow.hpp"
 
 #include "features/workflow/signals.hpp"
-#include "features/workflow/step.hpp"
+#include "features/workflow/step_functions.hpp"
 #include "features/workflow/waits.hpp"
 #include "features/workflow/wakeups.hpp"
 #include "storage/db/conflict_retry.hpp"
 #include "storage/db/user_session.hpp"
+#include "storage/sql/workflow/promises.hpp"
 
 #include <rowq/text.hpp>
 
@@ -76,7 +77,8 @@ public:
         const auto context = std::make_shared<const RunContext>(RunContext{
             table.store, table.resolver, dead_letter, bool(config.handler.call_batch),
             config.options->inbox != nullptr,
-            [connections = connections_] { return connections->reserve(); }});
+            [connections = connections_] { return connections->reserve(); },
+            std::make_shared<TestReplays>(replays_)});
         const auto* policies = config.policies.has_deadlines() ? &config.policies : nullptr;
         if (policies != nullptr) require_deadlines(*table.store);
         return [context,
@@ -87,6 +89,7 @@ public:
                 marker->expires_at.reset();
             if (policies != nullptr && !is_asked_for)
                 add_deadline_of_kind(policies->of(job), job, marker);
+            if (!marker && context->replays->covers(job.id)) marker.emplace();
             return marker ? std::make_shared<Run>(context, job, std::move(*marker)) : nullptr;
         };
     }
@@ -96,6 +99,8 @@ public:
             return read_renewed_attempts(*store, job, attempt);
         };
     }
+
+    void replay_after_steps(bool enabled) override { *replays_ = enabled; }
 
     void record_in(const TableSpec& table, std::shared_ptr<history::Recorder> recorder) override {
         table_for(table).store->recorder = std::move(recorder);
@@ -145,6 +150,7 @@ private:
 
     BrokerCore& core_;
     const std::shared_ptr<StepConnections> connections_ = std::make_shared<StepConnections>(core_);
+    const std::shared_ptr<std::atomic<bool>> replays_ = std::make_shared<std::atomic<bool>>();
     std::map<std::tuple<std::string, std::set<Role>, Ordering>, JobTable> tables_;
 };
 
@@ -269,7 +275,7 @@ bool send_event(
         change_promise(store, within, event.owner, [&](const sql::WorkflowSql& sql) {
             Effects changes{Store::insert(sql.add_promises, event)};
             if (within.client != nullptr)
-                changes.push_back(store->bound(sql.select_promise(event)));
+                changes.push_back(store->bound(sql::select_promise(sql, event)));
             wake_waiters(*store, event.owner, changes);
             return changes;
         });
@@ -290,7 +296,7 @@ void close_job_group(const std::shared_ptr<Store>& store, Within within, const s
     const auto key = owner::of(owner::job_group, name);
     const auto results = change_promise(store, within, key, [&](const sql::WorkflowSql& sql) {
         auto changes = store->close_job_group(name, ResultState::done);
-        changes.push_back(store->bound(sql.select_promise({key})));
+        changes.push_back(store->bound(sql::select_promise(sql, {key})));
         return changes;
     });
     const auto found = sql::WorkflowSql::read_promises(results[1]); // the wake-up is sent last
@@ -359,99 +365,142 @@ Workflow::Workflow(const Delivery& delivery) {
             "a Workflow needs the unsettled delivery that its handler was given");
     run_ = std::static_pointer_cast<detail::workflow::Run>(job->require_attachment());
     run_->recorder.watch(job->shared_from_this());
-    handler_thread_ = job->handler_thread();
-}
-
-// An owned delivery may pass from one thread to the next, so nothing tells its branches apart.
-Branch Workflow::branch() const {
-    if (branch_) return *branch_;
-    const bool is_in_catch = std::current_exception() != nullptr || std::uncaught_exceptions() > 0;
-    if (handler_thread_ == std::thread::id() || handler_thread_ == std::this_thread::get_id())
-        return {Branch::main, is_in_catch};
-    static std::atomic<std::uint64_t> threads = 0;
-    thread_local const std::uint64_t number =
-        ++threads; // unlike the id of a thread, it is never reused
-    return {number, is_in_catch};
-}
-
-Workflow Workflow::in_branch(Branch branch) const {
-    auto copy = *this;
-    copy.branch_ = std::move(branch);
-    return copy;
-}
-
-std::vector<StoredAnswer> Workflow::stored_answers() const {
-    return detail::workflow::halting_on_errors(
-        *run_, [&] { return run_->recorder.stored_answers(); });
 }
 
 void Workflow::halt(const JobFailure& failure) const {
-    run_->branches.halt(std::make_exception_ptr(failure));
+    run_->gate.halt(std::make_exception_ptr(failure));
 }
-void Workflow::halt() const { run_->branches.halt(std::make_exception_ptr(Interrupted())); }
+void Workflow::halt() const { run_->gate.halt(std::make_exception_ptr(Interrupted())); }
 
-using detail::workflow::halting_on_errors, detail::workflow::StepCall, detail::workflow::Waiter;
+void Workflow::close() const {
+    run_->close(true);
+    run_->gate.throw_if_halted();
+}
+
+using detail::workflow::halting_on_errors, detail::workflow::OpenGate, detail::workflow::OpenSteps,
+    detail::workflow::Waiter;
+
+StepCall Workflow::begin_step(std::string_view name, const StepOptions& options) const {
+    return StepCall(halting_on_errors(
+        *run_, [&] { return std::make_shared<OpenSteps>(run_, name, std::nullopt, options); }));
+}
+
+StepCall Workflow::begin_parallel(
+    std::string_view name, const std::vector<std::string>& steps,
+    const StepOptions& options) const {
+    return StepCall(halting_on_errors(
+        *run_, [&] { return std::make_shared<OpenSteps>(run_, name, steps, options); }));
+}
+
+static std::string value_of_only_step(StepCall& call) {
+    auto result = std::move(call.end().front());
+    if (result.failure) throw StepFailed(*result.failure);
+    return std::move(result.value);
+}
 
 std::string Workflow::run_step(
     std::string_view name, const StepOptions& options,
-    const std::function<std::string(Tx&)>& body) const {
-    return halting_on_errors(
-        *run_, [&] { return StepCall(run_, branch(), name, options).execute(body); });
+    const detail::workflow::StepBody& body) const {
+    auto call = begin_step(name, options);
+    attempt_steps(call.steps(), std::array{&body}, 1);
+    return value_of_only_step(call);
 }
 
-Step Workflow::begin_step(std::string_view name, const StepOptions& options) const {
-    Step step;
-    step.call_ = halting_on_errors(
-        *run_, [&] { return std::make_shared<StepCall>(run_, branch(), name, options); });
-    step.replayed_ = step.call_->replayed_value();
-    if (step.replayed_) step.call_.reset();
-    return step;
+std::string Workflow::run_step(
+    std::string_view name, const StepOptions& options, StepConnection& connection,
+    const std::function<std::string()>& body) const {
+    auto call = begin_step(name, options);
+    attempt_step_on(call.steps(), connection, body);
+    return value_of_only_step(call);
 }
 
-std::shared_ptr<StepCall> Step::take_call() {
-    if (!call_)
-        throw Error(ErrorCode::invalid_config, "the step has ended or was replayed: begin another");
-    return std::move(call_);
+std::vector<StepResult> Workflow::parallel(
+    std::string_view name, const std::vector<ParallelStep>& steps,
+    const StepOptions& options) const {
+    std::vector<std::string> names;
+    std::vector<const detail::workflow::StepBody*> bodies;
+    for (const auto& one : steps) {
+        names.push_back(one.name);
+        bodies.push_back(&one.body);
+    }
+    auto call = begin_parallel(name, names, options);
+    attempt_steps(call.steps(), bodies, options.concurrency);
+    return call.end();
 }
 
-std::string Step::finish(std::string value) {
-    const auto call = take_call();
-    return halting_on_errors(call->run(), [&] { return call->finish(std::move(value)); });
+bool Workflow::added(std::string_view name, std::string_view key) const {
+    const detail::workflow::CallName call{.name = std::string(name), .key = std::string(key)};
+    return halting_on_errors(*run_, [&] {
+        const OpenGate gate(*run_, call);
+        return run_->recorder.added(call.name, call.key);
+    });
 }
 
-bool Step::fail(const StepFailed& failure) {
-    const auto call = take_call();
-    if (halting_on_errors(call->run(), [&] { return call->fail(failure); })) call_ = call;
-    return call_ != nullptr;
+bool Workflow::removed(std::string_view name, std::string_view key) const {
+    const detail::workflow::CallName call{.name = std::string(name), .key = std::string(key)};
+    return halting_on_errors(*run_, [&] {
+        const OpenGate gate(*run_, call);
+        return run_->recorder.removed(call.name, call.key);
+    });
 }
+
+OpenSteps& StepCall::steps() const {
+    if (!steps_) throw Error(ErrorCode::invalid_config, "the call has ended: begin another");
+    return *steps_;
+}
+
+std::optional<std::size_t> StepCall::next() const { return steps().next(); }
+void StepCall::finish(std::size_t index, std::string value) const {
+    steps().finish(index, std::move(value));
+}
+void StepCall::fail(std::size_t index, const StepFailed& failure, Outcome outcome) const {
+    steps().fail(index, failure, outcome);
+}
+std::vector<StepResult> StepCall::end() {
+    const StepCall last = std::move(*this);
+    return last.steps().end();
+}
+std::vector<StepStatement> StepCall::first_statements() const { return steps().first_statements(); }
+std::vector<StepStatement> StepCall::last_statements(std::string value) const {
+    return steps().last_statements(std::move(value));
+}
+void StepCall::end_transaction() const { steps().end_transaction(); }
 
 void Workflow::sleep(std::string_view name, std::chrono::milliseconds duration) const {
-    halting_on_errors(*run_, [&] { Waiter(run_, branch()).sleep(name, duration); });
+    halting_on_errors(*run_, [&] { Waiter(run_).sleep(name, duration); });
 }
 std::optional<std::string> Workflow::wait_for_event(std::string_view name, Timeout timeout) const {
     return halting_on_errors(
-        *run_, [&] { return Waiter(run_, branch()).wait_for(WaitTarget::event(name), timeout); });
+        *run_, [&] { return Waiter(run_).wait_for(WaitTarget::event(name), timeout); });
 }
 std::optional<std::string> Workflow::wait_for_signal(std::string_view name, Timeout timeout) const {
     return halting_on_errors(
-        *run_, [&] { return Waiter(run_, branch()).wait_for(WaitTarget::signal(name), timeout); });
+        *run_, [&] { return Waiter(run_).wait_for(WaitTarget::signal(name), timeout); });
 }
 std::optional<Winner> Workflow::wait_for_any(
     std::string_view name, const std::vector<WaitTarget>& targets, Timeout timeout) const {
     return halting_on_errors(
-        *run_, [&] { return Waiter(run_, branch()).wait_for_any(name, targets, timeout); });
+        *run_, [&] { return Waiter(run_).wait_for_any(name, targets, timeout); });
 }
 std::vector<JobResult> Workflow::wait_for_jobs(const std::vector<Id>& jobs) const {
-    return halting_on_errors(*run_, [&] { return Waiter(run_, branch()).wait_for_jobs(jobs); });
+    return halting_on_errors(*run_, [&] { return Waiter(run_).wait_for_jobs(jobs); });
 }
 JobGroupStatus Workflow::wait_for_job_group(std::string_view name) const {
     return halting_on_errors(
-        *run_, [&] { return Waiter(run_, branch()).wait_for_job_group(std::string(name)); });
+        *run_, [&] { return Waiter(run_).wait_for_job_group(std::string(name)); });
 }
 std::vector<JobResult> Workflow::parents() const {
     return halting_on_errors(*run_, [&] { return results_of_parents(*run_); });
 }
-bool Workflow::suspended() const { return !run_->branches.waits({}).empty(); }
+
+bool Workflow::suspended() const try {
+    run_->gate.throw_if_halted();
+    return false;
+} catch (const Suspended&) {
+    return true;
+} catch (...) {
+    return false;
+}
 
 WorkflowClient::WorkflowClient(Broker& broker, const AnyTable& table)
     : store_(std::make_shared<detail::workflow::Store>(

@@ -39,32 +39,11 @@ struct Spawned {
 // Becomes readable when the child exits. Empty unless the system is Linux 5.3 or newer.
 [[nodiscard]] Descriptor exit_descriptor(pid_t child) noexcept;
 
-// The functions below omit zombies, and return nothing if the processes cannot be listed.
-
+// Omits zombies, and returns nothing if the processes cannot be listed.
 [[nodiscard]] std::vector<pid_t> processes_in_session(pid_t session);
-
-struct Process {
-    pid_t id = 0;
-    pid_t parent = 0;
-    bool is_asleep = false; // it waits for something other than the processor or a disk
-};
-
-// Returns the process and its descendants, each after its parent.
-[[nodiscard]] std::vector<Process> process_tree(pid_t root);
-
-struct ProcessDetails {
-    pid_t parent = 0;                // 0 if the process cannot be examined
-    bool ignores_interrupts = false; // SIGINT
-};
-
-[[nodiscard]] ProcessDetails details_of(pid_t process);
 
 // The name of the process's program. Empty if it is unknown.
 [[nodiscard]] std::string program_of(pid_t process);
-
-// A text that is the same for both ends of a pipe. Empty if the process's descriptor is not a pipe,
-// and always in the POSIX variant.
-[[nodiscard]] std::string pipe_identity(pid_t process, int descriptor);
 
 // For the two variants:
 

@@ -4,7 +4,7 @@
 
 #include <pthread.h>
 
-#include <map>
+#include <list>
 #include <mutex>
 #include <random>
 #include <utility>
@@ -23,7 +23,7 @@ struct Timeline::Simulations {
     }
 
     std::mutex mutex;
-    std::map<std::string, std::weak_ptr<Microseconds>> by_name;
+    std::list<std::pair<std::string, std::weak_ptr<Microseconds>>> by_name; // newest first
 };
 
 Timeline Timeline::simulate(std::string name) {
@@ -31,10 +31,11 @@ Timeline Timeline::simulate(std::string name) {
     const std::lock_guard lock(all.mutex);
     std::erase_if(all.by_name, [](const auto& entry) { return entry.second.expired(); });
     auto skipped = std::make_shared<Microseconds>(0);
-    all.by_name[std::move(name)] = skipped;
+    all.by_name.emplace_front(std::move(name), skipped);
     return Timeline(std::move(skipped));
 }
 
+// A test database that was created from the URL of another has both names in its own.
 Timeline Timeline::of(std::string_view url) {
     auto& all = Simulations::instance();
     const std::lock_guard lock(all.mutex);

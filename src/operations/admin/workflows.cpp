@@ -4,6 +4,7 @@
 #include "foundation/base/value_conversions.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/job_list.hpp"
+#include "storage/sql/workflow/job_groups.hpp"
 #include "storage/sql/workflow/workflow_queries.hpp"
 
 #include <algorithm>
@@ -104,7 +105,7 @@ private:
         using enum ResultState;
         constexpr std::array states{dead, dropped, pending, cancelled, expired, deleted, done};
         auto members = sql::WorkflowSql::read_promises(reader_.store().read(
-            sql_.sample_members(sql::owner::subject(group), states, width + 1)));
+            sql::sample_members(sql_, sql::owner::subject(group), states, width + 1)));
         keep_first(members, width);
         std::ranges::sort(members, {}, &sql::Promise::ordinal);
         for (const auto& member : members) link(member.owner, group, Relation::member);
@@ -138,17 +139,15 @@ private:
     WorkflowGraph graph_;
 };
 
-const char* step_type_name(workflow::StepName::Type type) {
-    using Type = workflow::StepName::Type;
+const char* step_type_name(workflow::CallName::Type type) {
+    using Type = workflow::CallName::Type;
     switch (type) {
-    case Type::step: return "step";
+    case Type::step:
+    case Type::parallel: return "step";
     case Type::sleep: return "sleep";
-    case Type::event:
-    case Type::event_deadline: return "event";
-    case Type::signal:
-    case Type::signal_deadline: return "signal";
-    case Type::any:
-    case Type::any_deadline: return "any";
+    case Type::event: return "event";
+    case Type::signal: return "signal";
+    case Type::any: return "any";
     default: return "await";
     }
 }
@@ -158,36 +157,38 @@ std::optional<workflow::Record> read_record(std::span<const Value> row) {
     sql::Promise promise{
         .name = as_text(row[0]).value_or(""),
         .state = static_cast<ResultState>(as_integer(row[4]).value_or(0)),
+        .queue = as_text(row[6]).value_or(""),
+        .kind = as_text(row[7]).value_or(""),
         .note = as_text(row[5]).value_or("")};
     if (as_bool(row[2]) == true) promise.value = as_text(row[1]).value_or("");
     return workflow::Record::decode(std::move(promise));
 }
 
-StepInfo describe_step(const workflow::Record& record, Timestamp now) {
-    using Type = workflow::StepName::Type;
+const char* step_state_name(const workflow::Record& record, Timestamp now) {
     using State = workflow::Record::State;
-    const auto type = record.name.type;
+    if (record.state == State::done)
+        return record.call.type == workflow::CallName::Type::sleep && record.until > now ? "pending"
+                                                                                         : "done";
+    if (record.state == State::open) return record.failed_attempts > 0 ? "retrying" : "pending";
+    return record.call.is_wait() && !record.value ? "timed_out" : "failed";
+}
+
+StepInfo describe_step(const workflow::Record& record, Timestamp now) {
+    using State = workflow::Record::State;
     StepInfo step{
-        record.name.name, step_type_name(type), record.state == State::done ? "done" : "failed"};
-    step.use = record.name.occurrence + 1;
+        .name = record.label(),
+        .type = step_type_name(record.call.type),
+        .state = step_state_name(record, now),
+        .deadline = record.until,
+        .failed_attempts = record.failed_attempts,
+        .permanent = record.state == State::failed || record.state == State::in_transaction};
     const auto value = record.value.value_or("");
     std::string_view fields = value;
-    if (type == Type::sleep || record.name.is_deadline()) {
-        step.deadline = clamped_time<std::chrono::microseconds>(workflow::take_number(fields));
-        if (type != Type::sleep || step.deadline > now) step.state = "pending";
-    } else if (record.name.deadline() && !record.value) {
-        step.state = "timed_out";
-    } else if (type == Type::any) {
+    if (value.empty() || step.type == "await") return step;
+    if (step.type == "any")
         step.value = sql::owner::display_name(workflow::take_field(fields));
-    } else if (!value.empty() && step.type != "await") {
+    else
         step.value = record.state == State::done ? value : workflow::take_field(fields);
-    }
-    if (record.state == State::retry && record.failed_attempts > 0) {
-        step.state = "retrying";
-        step.deadline = record.retry_at;
-    }
-    step.handled = record.state == State::handled ||
-                   (record.state == State::done && step.state == "timed_out");
     return step;
 }
 
@@ -295,40 +296,50 @@ std::vector<JobWait> WorkflowReader::waits_of(const std::string& job) {
     return described;
 }
 
-// A wait for an event may be stored three times: as an active wait, a deadline and an answer.
 void WorkflowReader::add_steps(
     const std::string& job, std::size_t value_bytes, JobWorkflow& found) {
-    constexpr std::size_t max_steps = 200, time_bytes = 20;
+    constexpr std::size_t max_steps = 200, owner_bytes = 300;
     const auto rows = store_.read(sql::select_steps(
-        store_.statements(), job, std::clamp(value_bytes, time_bytes, max_value_bytes) + 1,
+        store_.statements(), job, std::clamp(value_bytes, owner_bytes, max_value_bytes) + 1,
         max_steps + 1));
     std::optional<std::string> incarnation;
     for (const auto& row : workflow::Reader(store_).jobs({job}))
         incarnation = row.second.incarnation;
-    std::set<std::tuple<std::string, std::string, std::size_t>> listed;
+    std::map<std::pair<std::size_t, std::string>, StepInfo> in_order;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         const auto record = read_record(rows.row(i));
-        if (!record || record->name.incarnation != incarnation.value_or(record->name.incarnation))
+        if (!record || record->key.incarnation != incarnation.value_or(record->key.incarnation))
             continue;
-        incarnation = record->name.incarnation;
+        incarnation = record->key.incarnation;
         found.more_steps = i == max_steps;
-        auto step = describe_step(*record, now_);
-        if (record->name.is_internal() || found.more_steps ||
-            !listed.emplace(step.type, step.name, step.use).second)
+        if (found.more_steps || record->key.type != workflow::RecordKey::Type::entry ||
+            !(record->is_step() || record->call.is_wait()))
             continue;
+        auto& step = in_order[{record->key.position, record->key.name}];
+        step = describe_step(*record, now_);
         step.recorded_at = clamped_time<std::chrono::microseconds>(rows.at(i, 3));
         step.value_truncated = truncate_value(step.value, value_bytes);
-        found.steps.push_back(std::move(step));
     }
-    std::ranges::reverse(found.steps);
-    auto waits = workflow::Reader(store_).waits_and_jobs({job}).waits;
-    for (const auto& wait : waits[job]) {
-        if (const auto type = type_of_owner(wait.owner); !is_job_or_group(type) && !wait.until)
-            found.steps.push_back(
-                {.name = sql::owner::display_name(wait.owner),
-                 .type = std::string(to_string(type)),
-                 .state = "pending",
-                 .recorded_at = began_at(wait)});
+    for (auto& one : in_order) found.steps.push_back(std::move(one.second));
+    add_unread_signals(job, incarnation.value_or(""), value_bytes, found);
+}
+
+void WorkflowReader::add_unread_signals(
+    const std::string& job, const std::string& incarnation, std::size_t value_bytes,
+    JobWorkflow& found) {
+    constexpr std::size_t max_signals = 50;
+    for (auto& signal : sql::WorkflowSql::read_promises(
+             store_.read(sql::select_signals_of(store_.statements(), job, max_signals)))) {
+        if (sql::owner::job_of(signal.owner) != job ||
+            !workflow::RecordKey::may_belong_to(signal.name, incarnation))
+            continue;
+        auto& unread = found.steps.emplace_back(StepInfo{
+            .name = sql::owner::display_name(signal.owner),
+            .type = "signal",
+            .state = "unread",
+            .value = std::move(signal.value),
+            .recorded_at = signal.changed_at});
+        unread.value_truncated = truncate_value(unread.value, value_bytes);
     }
 }
 

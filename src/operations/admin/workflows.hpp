@@ -45,6 +45,9 @@ public:
 private:
     void count_members(Node& group);
     void add_steps(const std::string& job, std::size_t value_bytes, JobWorkflow& found);
+    void add_unread_signals(
+        const std::string& job, const std::string& incarnation, std::size_t value_bytes,
+        JobWorkflow& found);
 
     const JobTables& tables_;
     const Timestamp now_;

@@ -46,7 +46,8 @@ constexpr std::array counted_events{
     CountedEvent{Event::Kind::started, {"rowq_jobs_started_total", "Jobs whose handler started."}},
     CountedEvent{
         Event::Kind::failed,
-        {"rowq_jobs_failed_total", "Jobs whose handler threw or that exceeded max_attempts."}},
+        {"rowq_jobs_failed_total",
+         "Jobs whose handler or step threw, or that exceeded max_attempts."}},
     CountedEvent{
         Event::Kind::timed_out,
         {"rowq_jobs_timed_out_total", "Jobs that exceeded the subscription's timeout."}},

@@ -78,6 +78,11 @@ TestBroker::TestBroker(
             ErrorCode::invalid_config,
             "cannot create a TestBroker with clock(database_clock), because it needs a clock that "
             "it can advance; remove that option");
+    replay_after_steps(true);
+}
+
+void TestBroker::replay_after_steps(bool enabled) {
+    member_->component().replay_after_steps(enabled);
 }
 
 void TestBroker::wait_until_quiet(std::chrono::milliseconds limit) {

@@ -61,13 +61,15 @@ def fulfil(order: int, cents: int) -> None:
     try:
         patiently.step("reserve", call, "reserve", order)
         undo.append("release")
-        if RELEASE >= 2:
+        if RELEASE >= 2 and job.added("screen"):
             patiently.step("screen", call, "screen", order)
         patiently.step("charge", call, "charge", order)
         undo.append("refund")
         job.sleep("packing", 3)
         patiently.step("ship", call, "ship", order)
-    except Refused:
+    except rowq.StepFailed as failure:
+        if failure.code != Refused.__name__:
+            raise
         for action in reversed(undo):
             patiently.step(action, call, action, order)
         job.sleep("before the apology", 10)  # the replay must take this path again

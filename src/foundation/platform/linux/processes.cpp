@@ -8,7 +8,6 @@
 #include <sys/syscall.h>
 
 #include <csignal>
-#include <cstdint>
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
@@ -23,25 +22,13 @@ constexpr long pidfd_open_call = 434;
 constexpr long close_range_call = 436;
 constexpr unsigned close_range_cloexec = 1U << 2U;
 
-struct ProcessStatus {
-    pid_t parent = 0;
-    char state = 'R'; // also if it has just ended, because its parent then goes on
-    bool ignores_interrupts = false;
-
-    [[nodiscard]] bool is_zombie() const { return state == 'Z' || state == 'X'; }
-};
-
-ProcessStatus read_process_status(pid_t process) {
-    ProcessStatus status;
-    std::uint64_t ignored = 0;
+bool is_zombie(pid_t process) {
+    char state = 'R';
     std::ifstream file(fmt::format("/proc/{}/status", process));
     for (std::string word; file >> word;) {
-        if (word == "State:") file >> status.state;
-        if (word == "PPid:") file >> std::dec >> status.parent;
-        if (word == "SigIgn:") file >> std::hex >> ignored;
+        if (word == "State:") file >> state;
     }
-    status.ignores_interrupts = (ignored & (1U << (SIGINT - 1U))) != 0;
-    return status;
+    return state == 'Z' || state == 'X';
 }
 
 // The entries of a folder in /proc that are processes or threads.
@@ -86,47 +73,15 @@ Descriptor exit_descriptor(pid_t child) noexcept {
 
 std::vector<pid_t> processes_in_session(pid_t session) {
     auto processes = ids_in("/proc");
-    std::erase_if(processes, [&](pid_t process) {
-        return getsid(process) != session || read_process_status(process).is_zombie();
-    });
+    std::erase_if(
+        processes, [&](pid_t process) { return getsid(process) != session || is_zombie(process); });
     return processes;
-}
-
-std::vector<Process> process_tree(pid_t root) {
-    if (access("/proc/thread-self/children", R_OK) != 0) return {};
-    std::vector<Process> tree;
-    for (std::vector<Process> unvisited{{root}}; !unvisited.empty();) {
-        Process process = unvisited.back();
-        unvisited.pop_back();
-        const auto status = read_process_status(process.id);
-        if (status.is_zombie()) continue;
-        process.is_asleep = status.state == 'S';
-        tree.push_back(process);
-        const auto threads = fmt::format("/proc/{}/task", process.id);
-        for (const pid_t thread : ids_in(threads)) {
-            std::ifstream children(fmt::format("{}/{}/children", threads, thread));
-            for (pid_t child = 0; children >> child;) unvisited.push_back({child, process.id});
-        }
-    }
-    return tree;
-}
-
-ProcessDetails details_of(pid_t process) {
-    const auto status = read_process_status(process);
-    return {status.parent, status.ignores_interrupts};
 }
 
 std::string program_of(pid_t process) {
     std::string name;
     std::getline(std::ifstream(fmt::format("/proc/{}/comm", process)), name);
     return name;
-}
-
-std::string pipe_identity(pid_t process, int descriptor) {
-    std::error_code gone;
-    const std::string target =
-        std::filesystem::read_symlink(fmt::format("/proc/{}/fd/{}", process, descriptor), gone);
-    return target.starts_with("pipe:") ? target : "";
 }
 
 } // namespace rowq::platform

@@ -89,13 +89,13 @@ std::string advice_for_dead(const Situation& at, const std::string& redrive_argu
         advice = fmt::format(
             "A job that it has waited for has failed; see {}. First redrive that job, or take it out of its job group with {}. ",
             at.command("show", at.facts.id), at.command("job-group remove GROUP ID"));
-    if (!step || !step->handled) return advice + "Fix the cause, then run " + redrive + ".";
-    const auto label = step->use > 1 ? fmt::format("{}#{}", step->name, step->use) : step->name;
+    if (!step || !step->permanent) return advice + "Fix the cause, then run " + redrive + ".";
     return advice +
            fmt::format(
                "The job has gone on after a failure or a timeout. To try that again, and repeat all later "
                "steps, run {}. If the job has died of something else, fix that and run {}.",
-               at.command(redrive_arguments + " --from-step " + shell_word(label), at.facts.id),
+               at.command(
+                   redrive_arguments + " --from-step " + shell_word(step->name), at.facts.id),
                redrive);
 }
 

@@ -106,6 +106,8 @@ public:
     [[nodiscard]] std::string job_table_key() const;
     [[nodiscard]] std::string epoch_milliseconds() const; // the database's time
     [[nodiscard]] std::string on_duplicate(const std::string& key, const std::string& update) const;
+    // Selects a row if the table exists in the job table's schema.
+    [[nodiscard]] std::string select_if_exists(std::string_view table) const;
 
 private:
     [[nodiscard]] std::string postgres_schema_name() const; // an expression; see locate()
@@ -113,7 +115,6 @@ private:
     [[nodiscard]] std::string select_unlisted_tables() const;
     [[nodiscard]] bool is_mysql() const noexcept;
     [[nodiscard]] std::string text_or_null(std::string_view text) const;
-    [[nodiscard]] std::string select_if_exists(std::string_view table) const;
     [[nodiscard]] std::string create(
         std::string_view table, const std::vector<std::string>& columns) const;
     [[nodiscard]] std::vector<std::string> create_unique_keys(const std::string& table_name) const;

@@ -62,8 +62,10 @@ Sql substate_test(const TableSql& t, JobState substate) {
     if (substate == JobState::deferred) return t.column(Role::unique_slot) + " > 0";
     if (base_state(substate) == JobState::dead)
         return has_last_error(t, lifecycle::reserved_error(lifecycle::state_of(substate)));
-    if (t.has(Role::attempt)) return t.attempt_number() + " > 1";
-    return not_true(has_last_error(t, ""));
+    // The failed attempt of a step leaves an error, but uses no attempt of its job.
+    Sql has_error = not_true(has_last_error(t, ""));
+    if (!t.has(Role::attempt)) return has_error;
+    return "(" + t.attempt_number() + " > 1 OR " + has_error + ")";
 }
 
 } // namespace

@@ -1,4 +1,4 @@
-// The rows and statements of rowq_promises and rowq_waits, and those on their jobs.
+// The rows of rowq_promises and rowq_waits, and what their statements share.
 #pragma once
 
 #include "storage/sql/control/control_tables.hpp"
@@ -43,7 +43,7 @@ inline constexpr std::string_view job = "job:", steps = "steps:", event = "event
 // last, workflow::Record gives the meaning of the members.
 struct Promise {
     std::string owner = {};
-    std::string name = {}; // empty except for steps; see workflow::StepName
+    std::string name = {}; // empty except for steps; see workflow::RecordKey
     // A group is `pending` while it is open, `done` once closed, and `deleted` while it expires.
     ResultState state = ResultState::pending;
     std::optional<std::string> value = {}; // for a job that has failed, the error
@@ -83,20 +83,24 @@ struct Wait {
     }
 };
 
+using NameList = std::span<const std::string>;
+
+enum class PromiseLock : std::uint8_t {
+    none,
+    against_deletion, // none on MySQL, whose weakest lock would also hold up the job's ack
+    shared,
+    exclusive_or_skip,
+};
+
+// What the statements on one job table's workflows are built from. They are in this folder's other files, by topic.
+//
 // The statements carry their values. Lists have one placeholder per element, so that they also work
 // through an application's own client. Rows are changed one per statement, by primary key: MySQL
 // would scan a small table for a list, and wait for every lock in it.
 class WorkflowSql {
 public:
-    using Names = std::span<const std::string>;
     // The same insert for 1, 2, 4, .. rows. The parameters are the values() of each row.
     using Inserts = std::shared_ptr<const std::vector<db::Query>>;
-    enum class Lock : std::uint8_t {
-        none,
-        against_deletion, // none on MySQL, whose weakest lock would also hold up the job's ack
-        shared,
-        exclusive_or_skip,
-    };
 
     WorkflowSql(ControlSql control, TableSpec table, Catalog catalog);
     WorkflowSql(const WorkflowSql&) = delete;
@@ -104,6 +108,9 @@ public:
 
     [[nodiscard]] const ControlSql& control() const noexcept { return control_; }
     [[nodiscard]] const TableSql& table() const noexcept { return t_; }
+    // The qualified names of the two control tables.
+    [[nodiscard]] const std::string& promises() const noexcept { return promises_; }
+    [[nodiscard]] const std::string& waits() const noexcept { return waits_; }
 
     [[nodiscard]] static db::Parameters values(const Promise& promise);
     [[nodiscard]] static db::Parameters values(const Wait& wait);
@@ -114,72 +121,14 @@ public:
     [[nodiscard]] const std::string& in_table() const noexcept { return in_table_; }
     // The same, for the indexes on check_us and ticket, which begin with it.
     [[nodiscard]] const std::string& table_key() const noexcept { return table_key_; }
+    // The same, to end a primary key. Without statistics, PostgreSQL might take table_key() to another index.
+    [[nodiscard]] const std::string& key_end() const noexcept { return key_end_; }
     // "SELECT .. WHERE ..", for read_promises() and read_waits(). Errors are selected in any case.
     [[nodiscard]] Sql promises_where(
         const Sql& condition, bool with_values = false, std::string_view index = {}) const;
     [[nodiscard]] Sql waits_where(const Sql& condition) const;
-
-    [[nodiscard]] Statement select_promises(Names owners, bool with_values, Lock lock = {}) const;
-    [[nodiscard]] Statement select_promise(const Promise& key) const;
-    [[nodiscard]] Statement select_first_promise(const std::string& owner) const; // by ordinal
-    [[nodiscard]] Statement select_promises_ending_in(
-        const std::string& owner, const std::string& end_of_name) const;
-    [[nodiscard]] Statement last_ordinal(const std::string& owner) const;
-    [[nodiscard]] Statement select_members(const std::string& group, bool with_values) const;
-    // Selects the members of a group that have one of these states: the `limit` newest for each.
-    [[nodiscard]] Statement sample_members(
-        const std::string& group, std::span<const ResultState> states, std::size_t limit) const;
-    // Selects for each state of a group's members: the state, their number and their latest change.
-    [[nodiscard]] Statement count_members(const std::string& group) const;
-    // Selects each of these groups' owners, with a pending member or else a failed one. The member is
-    // the digit of its state followed by its owner, or NULL if all members are done.
-    [[nodiscard]] Statement blocking_members(Names group_owners) const;
-    [[nodiscard]] Statement promises_to_check(Timestamp now, std::size_t limit) const;
-    // Writes the state, value and times, if the row still has the state `expected`.
-    [[nodiscard]] Statement change_state(const Promise& promise, ResultState expected) const;
-    [[nodiscard]] Statement remove_step(const Promise& step) const; // but no later one of its name
-    [[nodiscard]] Statement leave_job_group(const Promise& member, Timestamp now) const;
-
-    [[nodiscard]] Statement waits_of(Names jobs, bool only_active) const;
-    [[nodiscard]] Statement parent_waits_of(const std::string& job) const;
-    [[nodiscard]] Statement active_waits_for(Names owners) const;
-    [[nodiscard]] Statement waiting_for(Names owners) const;   // selects the waiting jobs' ids
-    [[nodiscard]] Statement needed_owners(Names owners) const; // those that have a wait
-    // Selects the version and job of active waits, in descending order from `version`.
-    [[nodiscard]] Statement active_waits_from(std::int64_t version, std::size_t limit) const;
-    // Newest first, so that a timeout does not queue behind the backlog of retention.
-    [[nodiscard]] Statement waits_to_check(Timestamp now, std::size_t limit) const;
-    // With a `version`, leaves the waits alone if the job has begun to wait again.
-    [[nodiscard]] Statement end_waits(
-        const std::string& job, Timestamp check_at, std::optional<std::int64_t> version = {}) const;
-
-    // These two change only the rows whose check_at is not after `now`.
-    [[nodiscard]] Statement postpone_promises(
-        Names owners, Timestamp now, Timestamp check_at) const;
-    [[nodiscard]] Statement postpone_ended_waits(
-        Names jobs, Timestamp now, Timestamp check_at) const;
-    // These do nothing if the row has changed since it was read.
-    [[nodiscard]] Statement postpone(const Wait& wait, Timestamp check_at) const;
-    [[nodiscard]] Statement remove(const Promise& promise) const;
-    [[nodiscard]] Statement remove(const Wait& wait) const;
-
-    // See select_stored_jobs(). Ignores the table's `where`.
-    [[nodiscard]] Statement select_jobs(
-        std::span<const Id> ids, Lock lock = {}, std::string_view from = {}) const;
-    // Selects the id and marked_headers() of these jobs.
-    [[nodiscard]] Statement select_markers(std::span<const Id> ids) const;
-    // A running job *may go on* unless a cancel request names it, or its lease has passed to a later attempt.
-    [[nodiscard]] Statement select_if_job_may_go_on(
-        const Id& job, int attempt, bool reads_requests) const;
-    // Like add_promises, with that condition.
-    [[nodiscard]] Statement add_step_if_job_may_go_on(
-        const Promise& step, const Id& job, int attempt, bool reads_requests) const;
-    // Selects when the oldest job was pushed that is unfinished, or has failed and has steps:
-    // a value of created_at or, without that
-    // column, the time of the oldest step in microseconds.
-    [[nodiscard]] Statement select_oldest_job() const;
-    // Applies change_to() to the job Parameter::id.
-    [[nodiscard]] Statement change_job(lifecycle::State state) const;
+    [[nodiscard]] Sql where_key(const Promise& promise) const;
+    [[nodiscard]] Sql where_key(const Wait& wait) const;
 
     Inserts add_promises;     // keeps an existing row, which is then not counted as changed
     Inserts replace_promises; // for a push: a row with this key is that of an earlier job
@@ -189,12 +138,8 @@ public:
 
 private:
     [[nodiscard]] Inserts inserts(
-        const std::string& table, Names columns, std::size_t key_size, Names updated,
+        const std::string& table, NameList columns, std::size_t key_size, NameList updated,
         std::string_view condition = {}) const;
-    [[nodiscard]] Sql where_job_may_go_on(const Id& job, int attempt, bool reads_requests) const;
-    [[nodiscard]] Sql id_value(const Id& job) const;
-    [[nodiscard]] Sql where_key(const Promise& promise) const;
-    [[nodiscard]] Sql where_key(const Wait& wait) const;
 
     const ControlSql control_;
     const TableSpec table_;
@@ -204,7 +149,6 @@ private:
     const std::string waits_ = control_.qualified(waits_table);
     const std::string table_key_ = "table_name = " + control_.job_table_key();
     const std::string in_table_ = "(" + table_key_ + ") IS TRUE";
-    // Ends a primary key. Without statistics, PostgreSQL might take table_key_ to another index.
     const std::string key_end_ =
         control_.pick(in_table_.c_str(), table_key_.c_str(), table_key_.c_str());
 };

@@ -1,20 +1,20 @@
 #include "storage/sql/workflow/workflow_queries.hpp"
 
-#include "foundation/base/value_conversions.hpp"
+#include "storage/sql/workflow/fragments.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include <algorithm>
 
 namespace rowq::detail::sql {
 
 namespace {
 
-std::string has_result_state(ResultState state) {
-    return "state = " + std::to_string(static_cast<int>(state));
-}
+std::string has_result_state(ResultState state) { return "state = " + state_code(state); }
 
 Statement first_rows_of(const WorkflowSql& w, const Sql& select, std::size_t limit) {
-    return w.table().statement(select + " LIMIT " + std::to_string(limit));
+    return w.table().statement(select + limited_to(limit));
 }
 
 } // namespace
@@ -47,10 +47,24 @@ Statement select_steps(
     return first_rows_of(
         w,
         "SELECT name, SUBSTR(value, 1, " + std::to_string(value_bytes) +
-            "), value IS NOT NULL, changed_us, state, dead_letter FROM " +
+            "), value IS NOT NULL, changed_us, state, dead_letter, queue, kind FROM " +
             w.control().qualified(promises_table) +
             where({"scope = " + Sql::value(owner::of(owner::steps, job)), w.in_table()}) +
             " ORDER BY ordinal DESC",
+        limit);
+}
+
+// The job's id is at the end of the owner, so this scans the table's unread signals.
+Statement select_signals_of(const WorkflowSql& w, const std::string& job, std::size_t limit) {
+    auto pattern = job;
+    std::ranges::replace_if(
+        pattern, [](char c) { return c == '%' || c == '\\'; }, '_');
+    return first_rows_of(
+        w,
+        w.promises_where(
+            "scope > 'signal:' AND scope < 'signal;' AND scope LIKE " + Sql::value("%\n" + pattern),
+            true) +
+            " ORDER BY ordinal",
         limit);
 }
 

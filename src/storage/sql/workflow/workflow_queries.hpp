@@ -12,9 +12,13 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_cancellable_members(const WorkflowSql& w, const std::string& group);
 
 // Selects a job's steps, newest first: the name, the beginning of the value, whether there is a
-// value, the time in microseconds, the state and the note.
+// value, the time in microseconds, the state, the note, the queue and the kind.
 [[nodiscard]] Statement select_steps(
     const WorkflowSql& w, const std::string& job, std::size_t value_bytes, std::size_t limit);
+
+// Selects the promises of a job's unread signals, oldest first, and perhaps some of jobs with similar ids.
+[[nodiscard]] Statement select_signals_of(
+    const WorkflowSql& w, const std::string& job, std::size_t limit);
 
 // These select waits, for WorkflowSql::read_waits(). The first two include those that have ended.
 [[nodiscard]] Statement select_waits_of(
@@ -24,7 +28,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_active_waits(
     const WorkflowSql& w, bool newest_first, std::size_t limit);
 
-// These two test WorkflowSql::select_if_job_may_go_on() for many jobs. The first selects the id of each that is
+// These two test select_if_job_may_go_on() for many jobs. The first selects the id of each that is
 // still held, and the attempt that has its lease, or 0 if the row cannot tell. The second selects ids as text.
 [[nodiscard]] Statement select_running_attempts(const WorkflowSql& w, std::span<const Id> jobs);
 [[nodiscard]] Statement select_jobs_to_cancel(const WorkflowSql& w);

@@ -1,0 +1,97 @@
+"""Admits one step or wait of a job at a time.
+
+The engine refuses an overlap too. But a coroutine reaches it through a thread, so only this module
+sees for certain that two calls under `asyncio.gather()` have begun together.
+"""
+
+import asyncio
+import contextlib
+import threading
+from collections.abc import AsyncIterator, Callable, Iterator
+from typing import Any, TypeVar
+
+from . import _native
+from ._errors import ConfigError, Interrupted, interruption_for
+from ._interrupts import cause_for_task
+from ._waiting import in_thread
+
+R = TypeVar("R")
+
+_OVERLAP = (
+    "a step or a wait has begun during another, but those of a job are one sequence: put them one "
+    'after the other. To run steps at once, use job.parallel("name", {"a": first, "b": second}) or '
+    "job.aparallel(). For branches with several steps, push child jobs"
+)
+_CANCELLED = "a step or a wait was cancelled: put a time limit inside the step, or on the wait"
+
+
+class Calls:
+    """The calls of one run of a task. Thread safe."""
+
+    def __init__(self, job: _native.Job) -> None:
+        self.job = job
+        self._open = threading.Lock()
+        self._task: asyncio.Task[Any] | None = None  # that has the open call
+        self._is_closed = False
+
+    @contextlib.contextmanager
+    def call(self) -> Iterator[_native.Call]:
+        """Surrounds one step or wait."""
+        if self._is_closed:
+            raise ConfigError("the job has ended, so it can have no more steps")
+        call = _native.Call(self.job)
+        if not self._open.acquire(blocking=False):
+            call.kill_job(_OVERLAP)
+        try:
+            yield call
+        except Interrupted as error:
+            call.halt()
+            cause = cause_for_task(self.job) or "lost"
+            raise interruption_for(cause).with_traceback(error.__traceback__) from None
+        finally:
+            call.drop_steps()
+            self._task = None
+            self._open.release()
+
+    @contextlib.asynccontextmanager
+    async def acall(self) -> AsyncIterator[_native.Call]:
+        """Like `call`, for coroutines. A cancellation ends the run, as no replay has it."""
+        with self.call() as call:
+            self._task = asyncio.current_task()
+            try:
+                yield call
+            except asyncio.CancelledError:
+                call.halt(None if self.job.interruption else _CANCELLED)
+                raise
+
+    def close(self) -> None:
+        """Refuses further calls, and waits for the open one."""
+        self._is_closed = True
+        with self._open:
+            pass
+
+    async def aclose(self) -> None:
+        """Like `close`, for coroutines."""
+        self._is_closed = True
+        while self._open.locked():
+            if (task := self._task) and must_cancel(self.job) and not task.cancelling():
+                self.job.note_forced(self.job.interruption)
+                task.get_loop().call_soon_threadsafe(task.cancel)
+            await asyncio.sleep(0.005)
+
+
+async def off_loop(work: Callable[[], R]) -> R:
+    """Runs a part of a call on a thread. A cancellation waits for it, to keep the call open."""
+    future = in_thread(work, may_block=True)
+    try:
+        return await asyncio.shield(future)
+    except asyncio.CancelledError:
+        while not future.done():
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.wait([future])
+        future.exception()  # or else asyncio would log it
+        raise
+
+
+def must_cancel(job: _native.Job) -> bool:
+    return job.interruption not in ("", "stopping")

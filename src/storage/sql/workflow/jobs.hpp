@@ -1,0 +1,21 @@
+// The statements with which workflows read and change the job table.
+#pragma once
+
+#include "storage/sql/workflow/workflow.hpp"
+
+namespace rowq::detail::sql {
+
+// See select_stored_jobs(). Ignores the table's `where`.
+[[nodiscard]] Statement select_jobs(
+    const WorkflowSql& w, std::span<const Id> ids, PromiseLock lock = {},
+    std::string_view from = {});
+// Selects the id and marked_headers() of these jobs.
+[[nodiscard]] Statement select_markers(const WorkflowSql& w, std::span<const Id> ids);
+// Selects when the oldest job was pushed that is unfinished, or has failed and has steps:
+// a value of created_at or, without that
+// column, the time of the oldest step in microseconds.
+[[nodiscard]] Statement select_oldest_job(const WorkflowSql& w);
+// Applies change_to() to the job Parameter::id.
+[[nodiscard]] Statement change_job(const WorkflowSql& w, lifecycle::State state);
+
+} // namespace rowq::detail::sql

@@ -130,7 +130,7 @@ void add_redrive(CLI::App& app, const GlobalOptions& globals) {
         ->excludes("--limit");
     auto* from_step = redrive->add_option(
         "--from-step", command->from_step,
-        "Run this step, and all after it, again. NAME#3 is the third use of a name");
+        "Run this step, and all after it, again. Name it as \"rowq show\" does");
     from_step->needs("ids")->excludes("--to");
     for (auto* filter : filters) from_step->excludes(filter);
     redrive->callback([&globals, command] { run(globals, *command); });

@@ -186,7 +186,8 @@ class Delivery:
     def parallel(self, name: str, steps: Mapping[str, Callable[[], R]], /) -> list[StepResult[R]]:
         """Runs up to 1,000 steps on threads, and returns how each has ended, in their order.
 
-        Each is stored and retried by itself. A replay must pass the same names.
+        Each is stored and retried by itself. A replay must pass the same names. A timeout or a
+        cancel raises nothing on those threads, so let a long step check `stop_requested`.
         """
         return self.using().parallel(name, steps)
 
@@ -223,7 +224,7 @@ class Delivery:
           task or, if you give `max_attempts`, any exception.
         - `concurrency`: how many steps of `parallel` run at once.
         - `connection`: rowq [runs the step in a transaction](../guides/steps.md#write-exactly-once)
-          on it, which also stores the value. It must be to the app's database.
+          on it, which also stores the value. It must be to the app's database. Only for `step`.
         """
         options = {"key": _key(key), "max_attempts": max_attempts, "concurrency": concurrency}
         if backoff is not None:

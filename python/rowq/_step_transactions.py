@@ -66,6 +66,12 @@ def transaction_on(connection: Any) -> Any:
     return _dbapi_transaction(connection)
 
 
+def require_transaction(connection: Any) -> None:
+    """Raises `MissingRow` after a rollback by the step's function, where no statement could."""
+    if client_of(connection) == "sqlalchemy" and not connection.in_transaction():
+        raise MissingRow
+
+
 def run_statements(session: Session, statements: Statements, url: str = "") -> None:
     """Raises `MissingRow`. With a `url`, first checks that the session can serve for it."""
     if url:

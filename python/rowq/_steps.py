@@ -37,6 +37,7 @@ from ._step_transactions import (
     Statements,
     checked_connection,
     is_in_transaction,
+    require_transaction,
     run_statements,
     transaction_on,
 )
@@ -261,6 +262,7 @@ class Steps:
                 with adapt(connection) as session:
                     self._run_first(call, first, session)
                 last = call.last_statements(value())
+                require_transaction(connection)
                 with adapt(connection) as session:
                     run_statements(session, last)
             call.end_transaction()
@@ -284,6 +286,7 @@ class Steps:
                 async with transaction_on(connection):
                     await push_async(connection, functools.partial(self._run_first, call, first))
                     last = await off_loop(functools.partial(call.last_statements, await value()))
+                    require_transaction(connection)
                     await push_async(connection, lambda session: run_statements(session, last))
             await off_loop(call.end_transaction)
         except Exception as error:

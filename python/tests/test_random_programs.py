@@ -1,5 +1,6 @@
 """Runs random workflow programs while workers are killed, and jobs are cancelled and redriven."""
 
+import contextlib
 import itertools
 import os
 import random
@@ -10,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+import rowq
 from conftest import SOON, command, on
 
 WORKER = """
@@ -52,11 +54,12 @@ def run_programs(app, start, seeds):
     unsignalled = [(seed, n) for n in range(programs.SIGNALS) for seed in seeds if n < seed % 4]
     programs.app.close()
     workers = [start("python", "-c", WORKER) for _ in range(2)]
-    progress_at, size = time.monotonic(), 0
+    progress_at, size, unfinished = time.monotonic(), 0, [*seeds]
     for turn in itertools.count():
         app.send_event(str(chance.randrange(programs.EVENTS)))
         for seed, number in unsignalled[turn * 40 : (turn + 1) * 40]:
-            app.job(jobs[seed].id).signal("number", number)
+            with contextlib.suppress(rowq.NotFoundError):  # it has broken the rules, and quit
+                app.job(jobs[seed].id).signal("number", number)
         time.sleep(chance.random() / 2)  # varies the interleaving
         latest = sorted(os.scandir("logs"), key=lambda file: file.stat().st_mtime)
         if turn < 15 + len(seeds) // 10:
@@ -71,8 +74,8 @@ def run_programs(app, start, seeds):
                 workers.append(start("python", "-c", WORKER))
         for state in ("dead", "cancelled"):
             command("rowq", "redrive", "--state", state)
-        unfinished = {job.id for job in app.jobs.list(kind="random_programs.program", limit=1_000)}
-        if not (left := [s for s in seeds if programs.is_lawful(s) and jobs[s].id in unfinished]):
+        unfinished = [seed for seed in unfinished if app.job(jobs[seed].id).show()]
+        if not (left := [*filter(programs.is_lawful, unfinished)]):
             break
         steps = sum(line[0] == "began" for seed in left for line in programs.read_log(seed))
         if steps != size:
@@ -82,7 +85,7 @@ def run_programs(app, start, seeds):
         worker.kill()
         worker.wait()
     for seed, job in jobs.items():
-        length = None if job.id in unfinished else app.job(job.id).result(0)
+        length = None if seed in unfinished else app.job(job.id).result(0)
         try:
             check(programs.read_log(seed), length, killed)
         except AssertionError as error:

@@ -82,6 +82,10 @@ def commits_by_itself(job, session):
     job.using(connection=session).step("debit", session.commit)
 
 
+def rolls_back_by_itself(job, session):
+    job.using(connection=session).step("debit", session.close)
+
+
 def uses_another_file(job, _):
     with contextlib.closing(sqlite3.connect("other.db")) as other:
         job.using(connection=other).step("debit", int)
@@ -92,6 +96,7 @@ def uses_another_file(job, _):
     [
         (inside_a_transaction, "inside an open transaction"),
         (commits_by_itself, "leave the commit to rowq"),
+        (rolls_back_by_itself, "has rolled back"),
         (uses_another_file, "the same file"),
     ],
 )

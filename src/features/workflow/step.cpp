@@ -91,7 +91,8 @@ OpenSteps::~OpenSteps() {
         if (first_failure_) run().recorder.job()->report_failed_step(*first_failure_, false);
         run().recorder.check_stop();
         throw JobFailure(fmt::format(
-            "{} was abandoned before it ended: put a time limit inside the step",
+            "the handler has abandoned {}, as by a cancellation, an exit or a kill: let a step "
+            "return or fail, and put any time limit inside it",
             call_.record.call.described()));
     });
 }

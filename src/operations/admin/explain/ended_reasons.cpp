@@ -92,7 +92,7 @@ std::string advice_for_dead(const Situation& at, const std::string& redrive_argu
     if (!step || !step->permanent) return advice + "Fix the cause, then run " + redrive + ".";
     return advice +
            fmt::format(
-               "The job has gone on after a failure or a timeout. To try that again, and repeat all later "
+               "A plain redrive replays a failure or a timeout. To try that again, and repeat all later "
                "steps, run {}. If the job has died of something else, fix that and run {}.",
                at.command(
                    redrive_arguments + " --from-step " + shell_word(step->name), at.facts.id),

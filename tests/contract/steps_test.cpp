@@ -612,6 +612,7 @@ TEST_P(DurableSteps, that_fail_show_in_the_history_the_error_groups_and_the_even
     EXPECT_EQ(recorder->count(Event::Kind::failed), 3U);
     EXPECT_EQ(admin().error_groups().at(0).summary, "step \"b\" failed: declined");
     EXPECT_EQ(admin().error_groups().at(0).retrying.value, 1);
+    EXPECT_EQ(admin().explain(1).reasons.at(0).code, "backing_off");
     EXPECT_EQ(admin().retry_now({.ids = {1}}), 1);
     EXPECT_EQ(fate(), done);
 }

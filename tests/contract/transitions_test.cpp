@@ -248,8 +248,8 @@ private:
         };
         const JobFilter own{.ids = {trial.id}}, other{.ids = {trial.other}};
         const bool in_bulk = trial.path.in_bulk && !trial.delivery;
-        const auto event_name = [&] {
-            return fmt::format("{} {}", rowq::to_string(trial.id), trial.waits);
+        const auto event_name = [&](int wait) {
+            return fmt::format("{} {}", rowq::to_string(trial.id), wait);
         };
         switch (event) {
         case Event::become_due: return update(trial.id, "retry_after = created_at");
@@ -264,12 +264,15 @@ private:
         case Event::die: return settle(dead_letter());
         case Event::release: return trial.delivery.reset();
         case Event::wait:
+            for (int earlier = 1; earlier <= trial.waits; ++earlier)
+                Workflow(*trial.delivery).wait_for_event(event_name(earlier));
             ++trial.waits;
-            EXPECT_THROW(Workflow(*trial.delivery).wait_for_event(event_name()), Suspended);
+            EXPECT_THROW(
+                Workflow(*trial.delivery).wait_for_event(event_name(trial.waits)), Suspended);
             return settle(ack());
         case Event::wake:
             if (trial.expected.awaits_parent) return void(admin_->move(other, "served"));
-            return void(client_->send_event(event_name()));
+            return void(client_->send_event(event_name(trial.waits)));
         case Event::dependency_failed: return void(admin_->cancel_all(other));
         case Event::dependency_revived: return void(admin_->redrive(other));
         case Event::expire: return pass_deadline(trial);

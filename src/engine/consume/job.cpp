@@ -1,6 +1,7 @@
 #include "engine/consume/job.hpp"
 
 #include "engine/consume/completer.hpp"
+#include "model/lifecycle/failed_step.hpp"
 
 #include <rowq/text.hpp>
 
@@ -43,7 +44,7 @@ std::size_t fingerprint_of(const Content& content) {
 
 // A trace has the message too, and ends with the cause by which errors are grouped.
 JobFailure as_job_failure(const StepFailed& failure, Outcome outcome) {
-    auto text = "step \"" + failure.step() + "\" failed";
+    auto text = std::string(lifecycle::failed_step_prefix) + failure.step() + "\" failed";
     if (failure.code() != StepFailed::Contents().code) text += " with " + failure.code();
     if (failure.trace().empty()) text.append(": ").append(failure.what());
     return JobFailure(text, outcome, failure.trace());

@@ -175,7 +175,8 @@ void add_delay(const Situation& at, Reasons& reasons) {
         fmt::format("in {}, at {}", rounded_duration(due - at.facts.now), time_in_seconds(due));
     auto fix = fmt::format("Wait, or run it now with {}.", at.command("retry", at.facts.id));
     const auto& attempt = at.job().attempt;
-    if (attempt.value_or(1) <= 1 && !at.job().last_error)
+    // The retry of a step shows only in the state.
+    if (at.job().state != JobState::retrying && (attempt ? *attempt <= 1 : !at.job().last_error))
         return reasons.push_back(
             {"not_due",
              "The job is due " + when + ".",

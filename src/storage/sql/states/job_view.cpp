@@ -1,5 +1,6 @@
 #include "storage/sql/states/job_view.hpp"
 
+#include "model/lifecycle/failed_step.hpp"
 #include "storage/sql/claims/predicates.hpp"
 #include "storage/sql/schema/column_types.hpp"
 
@@ -62,10 +63,13 @@ Sql substate_test(const TableSql& t, JobState substate) {
     if (substate == JobState::deferred) return t.column(Role::unique_slot) + " > 0";
     if (base_state(substate) == JobState::dead)
         return has_last_error(t, lifecycle::reserved_error(lifecycle::state_of(substate)));
-    // The failed attempt of a step leaves an error, but uses no attempt of its job.
-    Sql has_error = not_true(has_last_error(t, ""));
-    if (!t.has(Role::attempt)) return has_error;
-    return "(" + t.attempt_number() + " > 1 OR " + has_error + ")";
+    if (!t.has(Role::attempt)) return not_true(has_last_error(t, ""));
+    if (!t.table.records_failures()) return t.attempt_number() + " > 1";
+    const auto prefix = lifecycle::failed_step_prefix;
+    const Sql start =
+        "SUBSTR(" + whole_last_error(t) + ", 1, " + std::to_string(prefix.size()) + ")";
+    return "(" + t.attempt_number() + " > 1 OR " + t.dialect.exact_text(start) + " = " +
+           t.dialect.exact_text(literal(prefix)) + ")";
 }
 
 } // namespace

@@ -195,7 +195,8 @@ std::vector<StepResult> OpenSteps::end() {
     }
     has_ended_ = true;
     if (first_failure_) run().recorder.job()->report_failed_step(*first_failure_, true);
-    consume::Postponed postponed{.failure = first_failure_};
+    consume::Postponed postponed;
+    postponed.failure = first_failure_;
     if (next_attempt) {
         const auto delay = *next_attempt - call_.store.now();
         postponed.outcome = first_failure_ ? retry_after(delay) : snooze(delay);

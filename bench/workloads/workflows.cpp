@@ -207,7 +207,7 @@ void print_step_counts(const WorkloadCase& run) {
         for (int step = 0; step < 50; ++step) {
             const auto transaction = next_transaction();
             const auto before = relay.round_trips();
-            Workflow(delivery).step("step", [&] { return hundred_bytes(payload); });
+            Workflow(delivery).step(std::to_string(step), [&] { return hundred_bytes(payload); });
             trips.add_round(static_cast<double>(relay.round_trips() - before), 1);
             if (database->postgres())
                 commits.add_round(static_cast<double>(next_transaction() - transaction - 1), 1);

@@ -26,6 +26,7 @@ nlohmann::json limit_json(const LimitStatus& status) {
     auto object = limit_json(status.limit);
     if (status.limit.concurrency) object["slots_in_use"] = status.slots_in_use;
     object["reached"] = status.reached;
+    object["declared"] = status.declared;
     return object;
 }
 

@@ -115,7 +115,8 @@ void add_commands(CLI::App& app, const rowq::cli::GlobalOptions& globals) {
         "Change jobs",
         {add_retry, add_move, add_redrive, add_push_again, add_cancel, add_delete, add_purge});
     add_group("Control queues", {add_pause, add_resume, add_limit});
-    add_group("Prepare a database", {add_adopt, add_migrate, add_register, add_bench});
+    add_group(
+        "Prepare a database", {add_adopt, add_migrate, add_register, add_bench, add_uninstall});
 }
 
 int run(int argc, char** argv) {

@@ -71,11 +71,7 @@ CLI::Option* add_option_flag(CLI::App& app, const Option& option, OptionValues& 
         return app.add_option_function<std::string>(flag, store_count)->type_name("INT");
     case Type::duration: return as_text()->type_name("DURATION");
     case Type::duration_range: return as_text()->type_name("RANGE");
-    case Type::choice:
-        return as_text()
-            ->check(
-                [](const std::string& word) { return std::string(removed_ordering_hint(word)); })
-            ->check(CLI::IsMember(option.words));
+    case Type::choice: return as_text()->check(CLI::IsMember(option.words));
     case Type::texts: return app.add_option_function<Texts>(flag, store)->allow_extra_args(false);
     case Type::weights: return app.add_option_function<Texts>(flag, store_weights)->expected(0, -1);
     case Type::text: break;

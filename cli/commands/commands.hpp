@@ -24,6 +24,7 @@ inline void exit_with(const CommandOutput& output) {
 
 void add_init(CLI::App& app, const GlobalOptions& globals);
 void add_migrate(CLI::App& app, const GlobalOptions& globals);
+void add_uninstall(CLI::App& app, const GlobalOptions& globals);
 void add_register(CLI::App& app, const GlobalOptions& globals);
 void add_doctor(CLI::App& app, const GlobalOptions& globals);
 void add_bench(CLI::App& app, const GlobalOptions& globals);

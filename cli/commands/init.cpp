@@ -49,14 +49,6 @@ void report_init(const GlobalOptions& globals) {
         print_line(fmt::format("{} is ready in {}", globals.table, database_name(globals)));
 }
 
-std::string removed_feature_hint(const std::string& feature) {
-    if (feature == "unique-keys")
-        return "every standard table has unique keys now: leave unique-keys out";
-    if (feature == "partition-key")
-        return "every standard table has a partition key now: for its index, write key-index";
-    return {};
-}
-
 void run(const GlobalOptions& globals, const InitCommand& command) {
     if (!globals.config.empty() && load_config(globals).tables.contains(globals.table))
         throw UsageError(
@@ -92,7 +84,6 @@ void add_init(CLI::App& app, const GlobalOptions& globals) {
             "distributed: on Citus, spread each queue over the data nodes")
         ->delimiter(',')
         ->allow_extra_args(false)
-        ->check(removed_feature_hint)
         ->check(CLI::IsMember({"done-jobs", "key-index", "trigger", "distributed"}));
     command->ddl.add_to(*init);
     init->callback([&globals, command] { run(globals, *command); });

@@ -57,7 +57,8 @@ std::vector<std::string> limit_cells(const LimitStatus& status) {
         limit.concurrency ? std::to_string(status.slots_in_use) : "-",
         limit.rate ? to_string(*limit.rate) : "-",
         limit.rate ? std::to_string(limit.rate->effective_burst()) : "-",
-        reached};
+        reached,
+        status.declared ? "program" : "operator"};
 }
 
 void print_limits(const GlobalOptions& globals, const LimitCommand& command, const Admin& admin) {
@@ -71,7 +72,8 @@ void print_limits(const GlobalOptions& globals, const LimitCommand& command, con
     if (globals.json) return;
     if (!rows.empty())
         print_table(
-            {"QUEUE", "PER", "CONCURRENCY", "IN USE", "RATE", "BURST", "REACHED"}, std::move(rows));
+            {"QUEUE", "PER", "CONCURRENCY", "IN USE", "RATE", "BURST", "REACHED", "SET BY"},
+            std::move(rows));
     else if (!globals.quiet)
         print_line("no limits; set one with \"rowq limit --queue NAME --concurrency N\"");
 }
@@ -85,13 +87,18 @@ std::optional<std::int64_t> parse_concurrency(const std::string& text) {
         max_limit));
 }
 
+std::optional<Limit> stored_limit(const Admin& admin, const Limit& like) {
+    for (const auto& status : admin.limits()) {
+        if (status.limit.queue == like.queue &&
+            status.limit.per_partition_key == like.per_partition_key)
+            return status.limit;
+    }
+    return std::nullopt;
+}
+
 // Keeps the values that the command does not mention. A new rate resets the burst.
 Limit changed_limit(const LimitCommand& command, const Admin& admin, Limit limit) {
-    for (const auto& status : admin.limits()) {
-        if (status.limit.queue == limit.queue &&
-            status.limit.per_partition_key == limit.per_partition_key)
-            limit = status.limit;
-    }
+    limit = stored_limit(admin, limit).value_or(limit);
     if (command.concurrency) limit.concurrency = parse_concurrency(*command.concurrency);
     if (command.rate) limit.rate.reset();
     if (command.rate && *command.rate != "off") limit.rate = parse_rate("--rate", *command.rate);
@@ -114,6 +121,8 @@ void change_limit(const GlobalOptions& globals, const LimitCommand& command, con
         const bool deleted = admin.delete_limit(limit.queue, limit.per_partition_key);
         object["deleted"] = deleted;
         text = (deleted ? "deleted the limit of " : "there is no limit for ") + subject;
+        if (stored_limit(admin, limit))
+            text = fmt::format("{} returns to its declared limit within 10 s", subject);
     }
     if (globals.json)
         print_json(object);
@@ -153,7 +162,10 @@ void add_limit(CLI::App& app, const GlobalOptions& globals) {
             "--burst", command->burst,
             "How many jobs may start at once after a quiet time. Default: 0.1 s of the rate")
         ->check(CLI::Range(1, static_cast<int>(max_limit)));
-    limit->add_flag("--delete", command->remove, "Delete the limit")
+    limit
+        ->add_flag(
+            "--delete", command->remove,
+            "Delete the limit, or return to the one that a running program declares")
         ->excludes("--concurrency", "--rate", "--burst");
     limit->callback([&globals, command] { run_limit(globals, *command); });
 }

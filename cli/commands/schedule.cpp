@@ -159,8 +159,11 @@ void run_schedule_ls(const GlobalOptions& globals, const ScheduleCommand&) {
 
 void run_schedule_delete(const GlobalOptions& globals, const ScheduleCommand& command) {
     const auto& name = command.schedule.name;
-    if (!AdminSession(globals).admin.delete_schedule(name)) reject_unknown_schedule(name);
-    report_schedule(globals, {{"name", name}, {"deleted", true}}, "schedule " + name + " deleted");
+    const AdminSession session(globals);
+    if (!session.admin.delete_schedule(name)) reject_unknown_schedule(name);
+    const char* effect =
+        session.admin.show_schedule(name) ? " returns to its declaration within 10 s" : " deleted";
+    report_schedule(globals, {{"name", name}, {"deleted", true}}, "schedule " + name + effect);
 }
 
 void run_schedule_pause(const GlobalOptions& globals, const ScheduleCommand& command) {

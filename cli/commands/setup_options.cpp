@@ -21,9 +21,7 @@ void ClaimOptions::add_to(CLI::App& command, const std::string& claim_help) {
     command
         .add_option(
             "--order", order_,
-            "Make all workers run the jobs of each partition key or queue one at a time, in order.\n"
-            "none records that they may run side by side")
-        ->check([](const std::string& name) { return std::string(removed_ordering_hint(name)); })
+            "Make all workers run the jobs of each partition key or queue one at a time, in order")
         ->check(CLI::IsMember(
             {"none", "key", "key-skip-dead", "key-relaxed", "queue", "queue-skip-dead",
              "queue-relaxed"}));
@@ -58,6 +56,11 @@ void add_replication_flag(CLI::App& command, bool& allowed) {
 
 void DdlOptions::add_to(CLI::App& command) {
     command.add_flag("--print", print, "Print the SQL without connecting to the database");
+    add_lock_timeout(command);
+    add_replication_flag(command, allow_replication);
+}
+
+void DdlOptions::add_lock_timeout(CLI::App& command) {
     command.add_option_function<std::string>(
         "--lock-timeout",
         [this](const std::string& given) {
@@ -66,7 +69,6 @@ void DdlOptions::add_to(CLI::App& command) {
                 throw UsageError("--lock-timeout must be between 1ms and 24h");
         },
         "How long a statement may wait for another session's lock. Default: 10s");
-    add_replication_flag(command, allow_replication);
 }
 
 Broker DdlOptions::open(const GlobalOptions& globals) const {

@@ -1,4 +1,4 @@
-// The options that init, migrate and register share.
+// The options that init, migrate, uninstall and register share.
 #pragma once
 
 #include "commands/commands.hpp"
@@ -41,6 +41,7 @@ struct DdlOptions {
     std::chrono::milliseconds lock_timeout = default_lock_timeout;
 
     void add_to(CLI::App& command);
+    void add_lock_timeout(CLI::App& command); // only that option
 
     // Opens the database with timeouts that suit `lock_timeout`. May create a SQLite file.
     // The broker prints its warnings on standard error.

@@ -71,23 +71,6 @@ Config process_settings(const GlobalOptions& globals, const WorkCommand& command
     return config;
 }
 
-void declare_limits(
-    Broker& broker, const GlobalOptions& globals, const Config& config, bool dry_run) {
-    for (const auto& [name, limit] : config.limits) {
-        const auto table = configured_table(globals, name);
-        if (limit.per_partition_key && !table.has(Role::partition_key))
-            throw std::runtime_error(fmt::format(
-                "{}: a limit with per_partition_key needs a partition key, but {} has none",
-                config.file, name));
-        const Admin admin(broker, table);
-        if (!dry_run)
-            admin.declare_limit(limit);
-        else if (!admin.info().has_control_tables)
-            throw std::runtime_error(fmt::format(
-                "{}: a limit needs the control tables: run \"rowq migrate\"", config.file));
-    }
-}
-
 // Watches each table once. FIFO groups get no series of their own, because they come and go.
 void watch_backlogs(
     WorkListener& listener, std::span<const WorkSubscription> subscriptions,
@@ -206,8 +189,8 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
                                     : add_subscription(broker, work, context);
         added.drain(command.drain);
     }
-    when_server_has_room(
-        command, *observer, [&] { declare_limits(broker, globals, config, command.check); });
+    for (const auto& [name, limit] : config.limits)
+        broker.limit(configured_table(globals, name), limit);
     for (const auto& [name, schedule] : config.schedules)
         broker.schedule(configured_table(globals, name), schedule);
     if (!command.check) return run_broker(broker, command, watchdog, *observer);

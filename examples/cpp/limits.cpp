@@ -1,7 +1,7 @@
 // Limits a queue to two jobs at once and 50 a second, however many workers there are.
 #include "support/example_db.hpp"
 
-#include <rowq/admin.hpp>
+#include <rowq/limit.hpp>
 #include <rowq/rowq.hpp>
 
 #include <atomic>
@@ -22,8 +22,7 @@ int main() {
     };
 
     // begin: limit
-    const rowq::Admin admin{broker, jobs};
-    admin.declare_limit({.queue = "mail", .concurrency = 2, .rate = rowq::Rate{50, 1s}});
+    broker.limit(jobs, {.queue = "mail", .concurrency = 2, .rate = rowq::Rate{50, 1s}});
 
     auto subscription = broker.subscribe(jobs, "mail", send_mail).workers(8);
     // end: limit

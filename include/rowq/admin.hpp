@@ -217,17 +217,15 @@ public:
 
     /// Limits a queue across all processes, within 2 s and until delete_limit(). Replaces the limit
     /// with the same `queue` and `per_partition_key`. Running jobs finish. Needs the control tables.
+    /// It overrides what brokers declare with Broker::limit(), also after their restart.
     ///
     /// Brokers with `use_control_tables(false)` ignore [limits](docs/guides/limits.md).
     void set_limit(const Limit& limit) const;
 
-    /// Like set_limit(), for a program's startup. Does nothing if the limit exists and was last
-    /// declared with these values, so a restart does not undo an operator's change.
-    /// @return Whether it set the limit.
-    bool declare_limit(const Limit& limit) const;
-
-    /// Removes a limit, within 2 s. Needs the control tables.
+    /// Removes a limit, within 2 s. If a live broker declares it, only ends the override of
+    /// set_limit(), and the declared values return within 10 s. Needs the control tables.
     /// @return False if there was none.
+    /// @throws Error `invalid_config` if a live broker declares the limit and it is not overridden.
     bool delete_limit(const std::string& queue, bool per_partition_key = false) const;
 
     /// Lists the limits and their use, in the order of their queues. Empty without control tables.
@@ -331,7 +329,9 @@ public:
     /// Counts the schedules. All zero without the control tables.
     [[nodiscard]] ScheduleStats schedule_stats() const;
 
-    /// Deletes a schedule, but not its jobs. Returns false if there was none.
+    /// Deletes a schedule, but not its jobs. Returns false if there was none. If a live broker
+    /// declares it, only ends the override of add_schedule(), and the declaration returns within 10 s.
+    /// @throws Error `invalid_config` if a live broker declares the schedule and it is not overridden.
     bool delete_schedule(const std::string& name) const;
 
     /// Stops a schedule from enqueueing jobs, at once. Returns false if it was paused already.

@@ -166,6 +166,7 @@ enum class WaitPolicy : std::uint8_t {
 };
 
 class Broker;
+struct Limit;    // <rowq/limit.hpp>
 struct Schedule; // <rowq/schedule.hpp>
 
 namespace detail {
@@ -280,6 +281,7 @@ public:
 
     /// Declares a schedule, which start() stores. It keeps its pause and its due runs, also if only
     /// its name has changed. Only brokers that declare it run it, so it stops with the last of them.
+    /// If they disagree, the most recently started live broker wins. Admin::add_schedule() overrides all.
     ///
     /// A running broker also enqueues the jobs of Admin::add_schedule() for the tables that it
     /// subscribes to or declares a schedule for. It enqueues none if one of its subscriptions drains.
@@ -288,6 +290,16 @@ public:
     ///   `closed` if the broker has started. start() throws if the schedule does not fit the table,
     ///   or without the control tables.
     void schedule(const AnyTable& table, const Schedule& schedule);
+
+    /// Declares a limit for all processes, which start() stores. Replaces this broker's earlier
+    /// declaration with the same `queue` and `per_partition_key`.
+    ///
+    /// If brokers disagree, the most recently started live one wins. Admin::set_limit() overrides all.
+    /// The limit stays when the last broker that declares it stops.
+    ///
+    /// @throws Error `invalid_config` if the limit is invalid; `closed` if the broker has started.
+    ///   start() throws without the control tables.
+    void limit(const AnyTable& table, const Limit& limit);
 
     /// Checks the subscriptions and schedules against the database, as start() does, but starts
     /// nothing and changes nothing. The observer gets the warnings.

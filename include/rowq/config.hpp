@@ -117,7 +117,7 @@ struct ROWQ_API Config {
         std::string queue = {}; ///< empty: the name that is looked up
     };
 
-    /// A `[[limit]]`, for Admin::declare_limit().
+    /// A `[[limit]]`, for Broker::limit().
     struct DeclaredLimit {
         std::string table = {}; ///< as in Subscription::table
         Limit limit = {};       ///< including its queue

@@ -39,7 +39,8 @@ struct MigrateOptions {
 struct MigrateResult {
     int version = 0;               ///< of the control tables, after the call
     int known_version = 0;         ///< less than `version` if a newer rowq migrated the tables
-    std::vector<int> applied = {}; ///< the steps that this call ran; empty if none was needed
+    std::vector<int> applied = {}; ///< the migrations that this call ran
+    bool converted = false;        ///< this call has converted the tables of rowq 0.11
 };
 
 /// Creates or upgrades the control tables. Never changes a job table.
@@ -48,23 +49,48 @@ struct MigrateResult {
 /// crash, the next call completes the work. Only reads if the tables are up to date.
 /// The observer gets a warning if anonymous users can write them.
 ///
+/// The tables of rowq 0.11 are converted; see docs/guides/operations/upgrade.md. That throws
+/// `invalid_config` while a worker of that version is alive, or an unfinished job has steps.
+///
 /// @throws Error `invalid_config` for invalid options; cause `lock_not_available` after the lock
 ///   timeout; cause `permission_denied` if the user may not create or use the tables;
 ///   `invalid_config` with the cause `replication`, before any change, if a publication would
 ///   include a new table and MigrateOptions::allow_replication is off.
 ROWQ_API MigrateResult migrate(Broker& broker, const MigrateOptions& options = {});
 
-/// Returns the idempotent statements of all migration steps, for other tools. Does not connect.
+/// Returns the idempotent statements of all migrations, for other tools. Does not connect.
+/// They do not convert the tables of rowq 0.11.
 [[nodiscard]] ROWQ_API std::vector<std::string> migration_sql(
     Broker& broker, const MigrateOptions& options = {});
 
+/// The options of uninstall().
+struct UninstallOptions {
+    std::string table = "rowq_jobs"; ///< a job table, which need not exist; it selects the schema
+    std::chrono::milliseconds lock_timeout = default_lock_timeout; ///< see MigrateOptions
+    bool dry_run = false;      ///< only reports what would happen
+    bool discard_jobs = false; ///< goes ahead although UninstallResult::losing_jobs is not empty
+};
+
+/// What uninstall() did, or would do. The names of the tables do not include their schema.
+struct UninstallResult {
+    std::vector<std::string> dropped = {}; ///< in the order in which they are dropped
+    std::vector<std::string> kept = {};    ///< the registered job tables that stay
+    /// `rowq_jobs` unless it is empty, and other tables with waiting jobs, which would never wake.
+    std::vector<std::string> losing_jobs = {};
+};
+
+/// Drops the control tables of a schema, the standard table `rowq_jobs`, and on PostgreSQL rowq's
+/// triggers. Never drops a job table with any other name. Safe to repeat after a failure.
+///
+/// @throws Error `invalid_config`, before any change, if a worker of the schema is alive, if a newer
+///   rowq has migrated the tables, or if jobs would be lost without UninstallOptions::discard_jobs.
+ROWQ_API UninstallResult uninstall(Broker& broker, const UninstallOptions& options = {});
+
 /// The settings on which all workers of a table must agree.
 struct Registration {
-    std::string claim;         ///< "lease", "row-lock" or "advisory"
-    std::string lock_key = {}; ///< the template; empty unless `claim` is "advisory"
-    /// Empty if no FIFO groups are required. register_table() also takes Ordering::none, which makes
-    /// the choice that Table::partition_key() asks for, on behalf of all workers.
-    std::optional<Ordering> order = {};
+    std::string claim;                  ///< "lease", "row-lock" or "advisory"
+    std::string lock_key = {};          ///< the template; empty unless `claim` is "advisory"
+    std::optional<Ordering> order = {}; ///< empty if no FIFO groups are required
 
     /// Compares all members.
     bool operator==(const Registration&) const = default;

@@ -258,8 +258,10 @@ struct WorkerInfo {
     std::vector<WorkerProblem> problems = {}; ///< at most 100
     /// Its next heartbeat is overdue: the process has died or is suspended, or cannot write.
     bool unresponsive = false;
-    /// Workers can share a table only if this is equal. It is 1 up to rowq 0.10.
-    int data_format = 1;
+    /// What it declares: a hash of each definition, by "schedule:NAME", "limit:QUEUE" or, for a limit
+    /// per partition key, "key-limit:QUEUE".
+    std::map<std::string, std::string> declarations = {};
+    Timestamp declared_at = {}; ///< when it made its declarations, by the database's clock
 };
 
 /// A pause that is in effect.

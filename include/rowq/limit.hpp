@@ -54,6 +54,7 @@ struct LimitStatus {
     std::int64_t slots_in_use = 0;
     /// How many keys cannot start a job now. Without `per_partition_key`: 1 if the queue cannot, or else 0.
     std::int64_t reached = 0;
+    bool declared = false; ///< it comes from Broker::limit(), and not from Admin::set_limit()
 };
 
 } // namespace rowq

@@ -42,7 +42,4 @@ enum class Ordering : std::uint8_t {
 /// The inverse of to_string(). Returns std::nullopt for any other text.
 [[nodiscard]] ROWQ_API std::optional<Ordering> parse_ordering(std::string_view name) noexcept;
 
-/// Explains what replaces an order that only earlier versions had. Empty for any other name.
-[[nodiscard]] ROWQ_API std::string_view removed_ordering_hint(std::string_view name) noexcept;
-
 } // namespace rowq

@@ -25,7 +25,6 @@ struct StandardTableOptions {
     /// table is registered; see docs/guides/lock-keys.md.
     std::string lock_key = {};
     /// See Table::order(). With order by key, every push must have a partition key. Default: none.
-    /// A table that had its `partition_key` column in rowq 0.10 needs an explicit choice.
     std::optional<Ordering> order = {};
     /// Adds the index that keeps Subscription::fair() and limits per key fast with a large backlog,
     /// also to an existing table, which is then upgraded as by init_standard_table(). Off by

@@ -269,8 +269,7 @@ public:
 
     /// Sets which jobs run one after another. All subscriptions to a queue must use the same order,
     /// which register_table() enforces for FIFO groups. The last call counts.
-    /// @param ordering For order by queue, call queue() first. Default: Ordering::none, but see
-    ///   partition_key().
+    /// @param ordering For order by queue, call queue() first. Default: Ordering::none.
     [[nodiscard]] constexpr Table order(Ordering ordering) const {
         Table next = *this;
         detail::set_order(next.description_, ordering);
@@ -477,8 +476,7 @@ public:
     /// Sets the partition key column, which names each job's tenant or entity for order by key,
     /// fairness and limits per key.
     ///
-    /// Also say whether the jobs of a key may overlap: with order(), Subscription::order(),
-    /// Subscription::fair() or register_table(). Otherwise Broker::start() throws `invalid_config`.
+    /// The jobs of a key run side by side, unless you set an order().
     ///
     /// Keys of any type are compared as text. In row mode, also pass the member.
     /// With order by queue, the key serves only limits and handlers.

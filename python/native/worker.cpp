@@ -45,9 +45,7 @@ Worker::Worker(std::shared_ptr<Engine> engine, WorkerSettings settings)
     }
     const auto& config = settings_.plan.config;
     for (const auto& entry : settings_.plan.subscriptions) subscribe(entry);
-    for (const auto& entry : config.limits) {
-        if (settings_.declares_limits) Admin(*broker_, table).declare_limit(entry.limit);
-    }
+    for (const auto& entry : config.limits) broker_->limit(table, entry.limit);
     for (const auto& entry : config.schedules) broker_->schedule(table, entry.schedule);
     for (const auto& schedule : settings_.schedules) {
         if (!engine_->test_broker()) broker_->schedule(table, schedule);

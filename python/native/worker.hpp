@@ -38,7 +38,6 @@ struct WorkerSettings {
     bool drain = false;
     bool uses_main_thread = false; // which then gets SIGURG while its task has to be interrupted
     std::size_t max_jobs = 0, max_memory = 0; // 0: no limit
-    bool declares_limits = true;
     bool exports_metrics = false, exports_backlog = false;
 };
 

@@ -224,8 +224,8 @@ class App:
 
         `concurrency` is the number of jobs that run at once, and `rate` a text such as "100/1m".
         `burst` is the number of jobs that may start at once after a lull, as in `rowq limit`.
-        A starting worker stores the limit, and it stays until `rowq limit` removes it. A restart
-        does not undo an operator's change. Raises `ConfigError`.
+        Of the live workers that declare it, the one that has started last wins, and `rowq limit`
+        overrides them all. It stays when they stop. Raises `ConfigError`.
         """
         fields = {
             "queue": checked_name(queue),

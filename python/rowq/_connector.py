@@ -106,8 +106,8 @@ class Connector:
     def migrate(self) -> None:
         """Creates a missing job table, and creates or upgrades the control tables."""
         engine = self._new_engine(self.url())
-        engine.open(True)
         engine.migrate()
+        engine.open(True)
 
     def migration_sql(self) -> list[str]:
         """Returns idempotent statements that do the same, for other tools. Does not connect."""

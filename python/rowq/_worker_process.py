@@ -30,7 +30,6 @@ class WorkerProcess:
         self._options = options | {
             "exports_metrics": bool(plan.listen),
             # A replacement would undo the limits of a newer release that has started meanwhile.
-            "declares_limits": not options.get("is_replacement"),
             "exports_backlog": not options.get("slot"),
             "uses_main_thread": plan.workers == 1,
         }

@@ -16,7 +16,7 @@ __all__ = ["ignore_tables", "migrate"]
 
 NameFilter: TypeAlias = Callable[[Any, Any, Any], bool]
 
-_END_OF_STEP = re.compile(r"INSERT INTO .*rowq_migrations\W* \(version\) VALUES \((\d+)\)")
+_END_OF_STEP = re.compile(r"INSERT INTO .*rowq_migrations\W* \(.*\) VALUES \((\d+),")
 
 
 def ignore_tables(*tables: str, include_name: NameFilter | None = None) -> NameFilter:
@@ -71,8 +71,13 @@ def _still_needed(statements: list[str], table: str) -> list[str]:
     """Even for an index that exists, CREATE INDEX would block the workers until Alembic commits."""
     connection, (prefix, _, name) = op.get_bind(), table.rpartition(".")
     inspector, schema, applied = sqlalchemy.inspect(connection), prefix or None, set[int]()
+    if inspector.has_table("rowq_requests", schema):
+        raise ConfigError(
+            'the control tables are those of rowq 0.11: stop its workers, and run "rowq migrate"'
+        )
     if inspector.has_table("rowq_migrations", schema):
-        versions = sqlalchemy.table("rowq_migrations", sqlalchemy.column("version"), schema=schema)
+        column = sqlalchemy.column("schema_version", sqlalchemy.Integer)
+        versions = sqlalchemy.table("rowq_migrations", column, schema=schema)
         applied.update(connection.scalars(versions.select()))
     needed, step = list[str](), list[str]()
     for statement in statements:

@@ -47,7 +47,7 @@ def test_a_migration_creates_and_upgrades_the_tables_and_keeps_the_jobs(engine, 
         job = app.task(lambda: 7, keep_result=True).using(unique_key="k").push()
         with engine.begin() as connection:
             connection.exec_driver_sql("DROP TABLE rowq_history")
-            connection.exec_driver_sql("DELETE FROM rowq_migrations WHERE version >= 15")
+            connection.exec_driver_sql("DELETE FROM rowq_migrations")
             upgrade(connection, "mail")
         drain(app)
         assert (job.result(0), len(job.runs())) == (7, 1)
@@ -87,7 +87,7 @@ def test_a_migration_creates_published_tables_only_if_that_is_allowed(engine, pu
 
 
 def test_the_tables_of_release_0_10_are_upgraded(engine):
-    dump = Path(__file__).parents[2] / "tests/cli/data/version_0_10.sql"
+    dump = Path(__file__).parents[2] / "tests/cli/data/version_0_11.sql"
     with contextlib.closing(sqlite3.connect("rowq.db")) as old:
         old.executescript(dump.read_text())
     with engine.begin() as connection:

@@ -139,6 +139,6 @@ def test_a_schedule_and_two_backends_with_their_own_attempts():
 def test_the_migration_upgrades_an_older_database():
     configure("DB['NAME'] = 'rowq.db'")
     with contextlib.closing(sqlite3.connect("rowq.db")) as old:
-        old.executescript((TESTS.parents[1] / "tests/cli/data/version_0_10.sql").read_text())
+        old.executescript((TESTS.parents[1] / "tests/cli/data/version_0_11.sql").read_text())
     manage("migrate", "rowq")
-    assert command("rowq", "history") == ""
+    assert "overridden" in command("rowq", "limit")

@@ -44,7 +44,8 @@ TEST_P(CancelCommand, holds_if_the_worker_is_killed_before_it_sees_the_request) 
     const std::string lease = GetParam().strategy == ClaimStrategy::lease ? "--lease 5s " : "";
     const auto worker = start("exec " + work(lease + "--exec 'echo >>seen; sleep 600' 2>log"));
     ASSERT_TRUE(eventually_says("seen", 1));
-    session().run("INSERT INTO rowq_requests VALUES ('rowq_jobs', 'r', '1', 'mark_dead', 0, 0)");
+    session().run(
+        "INSERT INTO rowq_cancel_requests VALUES ('rowq_jobs', 'r', '1', 'mark_dead', 0, 0)");
     worker->signal(SIGKILL);
     static_cast<void>(worker->wait());
     EXPECT_EQ(run(work(lease + "--exec 'echo >>seen' --drain")).status, 0);

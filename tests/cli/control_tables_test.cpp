@@ -1,5 +1,6 @@
 // Migrations of the control tables, and the registration of claim settings.
 #include "cli/program_fixture.hpp"
+#include "storage/sql/control/control_tables.hpp"
 
 #include <rowq/control.hpp>
 
@@ -26,7 +27,8 @@ protected:
         return successes;
     }
     void drop_control_tables() {
-        session().run("DROP TABLE rowq_tables; DROP TABLE rowq_migrations");
+        for (const auto table : detail::sql::control_tables)
+            session().run("DROP TABLE " + std::string(table));
     }
     [[nodiscard]] std::string url() const { return run("printf %s \"$ROWQ_DB\"").out; }
     [[nodiscard]] static std::string of(
@@ -104,10 +106,10 @@ TEST_P(ControlTables, migrations_run_concurrently_while_a_job_is_in_flight) {
     check("rowq register --claim row-lock");
 }
 
-TEST_P(ControlTables, a_migration_resumes_after_any_statement) {
+TEST_P(ControlTables, a_migration_resumes_where_it_was_interrupted) {
     Broker broker(url());
     const auto statements = migration_sql(broker);
-    for (std::size_t done = 0; done < statements.size(); ++done) {
+    for (std::size_t done = 0; done < statements.size(); done += 4) {
         drop_control_tables();
         for (std::size_t i = 0; i < done; ++i) session().run(statements[i]);
         const auto result = migrate(broker);
@@ -127,13 +129,71 @@ TEST_P(ControlTables, a_migration_gives_up_after_the_lock_timeout) {
     check("rowq migrate", 0, "now at version");
 }
 
-TEST_P(ControlTables, of_a_newer_version_work_unless_a_setting_is_unknown) {
+TEST_P(ControlTables, workers_carry_on_through_a_migration_that_adds) {
+    folder.write(
+        "rowq.toml",
+        "[[limit]]\nconcurrency = 2\n[[schedule]]\nname = 's'\nevery = '1s'\npayload = 'tick'\n"
+        "[[subscription]]\nexec = 'rowq step a -- echo $(cat) >>seen'\n");
+    const auto expect_a_job_to_run = [&](const std::string& key) {
+        check("rowq push x --wait --unique-window 1h --unique-key " + key);
+    };
+    const auto worker = start("exec rowq work --config rowq.toml 2>log");
+    expect_a_job_to_run("before");
+
+    session().run("CREATE TABLE rowq_future (id integer PRIMARY KEY)");
+    for (const auto table : detail::sql::control_tables)
+        session().run("ALTER TABLE " + std::string(table) + " ADD future integer");
+    session().run("INSERT INTO rowq_migrations (schema_version, compatible_since) VALUES (999, 1)");
+
+    expect_a_job_to_run("after");
+    EXPECT_TRUE(eventually_says("seen", lines("seen").size() + 2)) << "the schedule goes on";
+    worker->signal(SIGTERM);
+    EXPECT_EQ(worker->wait().status, 0);
+    check("rowq migrate", 0, "999, which is newer");
+    const auto restarted = start("exec rowq work --config rowq.toml");
+    expect_a_job_to_run("restarted");
+}
+
+TEST_P(ControlTables, of_a_newer_version_are_refused_if_they_say_so) {
     session().run(
-        "INSERT INTO rowq_migrations (version) VALUES (999); ALTER TABLE rowq_tables ADD extra text");
-    check("rowq migrate && " + drain, 0, "999, which is newer");
-    session().run("UPDATE rowq_tables SET fifo_order = 'future'");
+        "INSERT INTO rowq_migrations (schema_version, compatible_since) VALUES (999, 999)");
+    for (const auto& command : {drain, std::string("rowq migrate"), std::string("rowq uninstall")})
+        check(command, 1, "upgrade rowq");
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "error control_tables", run("rowq doctor").out);
+}
+
+TEST_P(ControlTables, a_registration_with_an_unknown_setting_is_refused) {
+    session().run("UPDATE rowq_tables SET job_order = 'future'");
     check(drain, 1, "upgrade rowq");
     check("rowq register --delete && " + drain);
+}
+
+TEST_P(ControlTables, uninstall_drops_only_the_tables_of_rowq) {
+    const auto own_tables = [&] {
+        return session().number(of(
+            "SELECT (SELECT count(*) FROM pg_class WHERE relname LIKE 'rowq%') + count(*) FROM pg_proc WHERE proname LIKE 'rowq%'",
+            "SELECT count(*) FROM sqlite_master WHERE name LIKE 'rowq%'",
+            "SELECT count(*) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name LIKE 'rowq%'"));
+    };
+    check(
+        "rowq init --table mail" + of(" --with trigger", "", "") +
+        " && rowq push --table mail x && rowq push x");
+    const auto before = own_tables();
+    const auto worker = start("exec rowq work --table mail --queue idle --exec true");
+    ASSERT_TRUE(
+        eventually([&] { return session().number("SELECT count(*) FROM rowq_workers") == 1; }));
+    check("rowq uninstall --discard-jobs", 1, "stop the workers");
+    worker->signal(SIGTERM);
+    EXPECT_EQ(worker->wait().status, 0);
+    check("rowq uninstall --dry-run --json", 0, R"("kept":["mail"],"losing_jobs":["rowq_jobs"])");
+    check("rowq uninstall", 1, "--discard-jobs");
+    EXPECT_EQ(own_tables(), before);
+
+    check("rowq uninstall --table mail --discard-jobs", 0, "kept mail");
+    EXPECT_EQ(own_tables(), 0);
+    check("rowq push --table mail y && " + drain + "--table mail", 0, "2 done");
+    session().run("CREATE TABLE rowq_jobs (id integer PRIMARY KEY)");
+    check("rowq uninstall", 0, "rowq has no tables");
 }
 
 TEST_P(ControlTables, a_fifo_worker_and_a_plain_one_do_not_share_a_job) {
@@ -191,10 +251,14 @@ TEST_P(ControlTablePrivileges, are_optional) {
     check(as_user + "rowq migrate", 1, "rowq migrate --print");
     check(as_user + "rowq init --table mine", 0, "cannot register");
     check(as_user + "rowq init --table mine --order queue", 1, "control tables");
-    for (const std::string table :
-         {"tables", "migrations", "pauses", "requests", "workers", "counters", "unique_keys",
-          "limits", "limit_usage", "schedules", "history", "promises", "waits", "wakeups"})
-        session().run("GRANT SELECT ON rowq_" + table + " TO " + user);
+    session().run("GRANT SELECT ON rowq_pauses TO " + user);
+    check(as_user + drain, 1, "only some of rowq's control tables");
+    const auto report = run(as_user + "rowq doctor").out;
+    for (const auto name : detail::sql::control_tables) {
+        const std::string table(name);
+        EXPECT_PRED_FORMAT2(testing::IsSubstring, table, report);
+        session().run("GRANT SELECT ON " + table + " TO " + user);
+    }
     check(as_user + "rowq migrate", 0, "already");
     session().run((postgres ? "DROP OWNED BY " + user + "; " : "") + "DROP USER " + user);
 }

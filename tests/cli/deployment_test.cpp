@@ -189,7 +189,6 @@ TEST_P(WorkDeployment, a_check_finds_mistakes_and_changes_nothing) {
     ends("rowq push x");
     const std::string schedule = "[[schedule]]\nname = 's'\nevery = '1s'\nkind = 'k'\n";
     session().run("DROP INDEX rowq_jobs_keyed; ALTER TABLE rowq_jobs DROP COLUMN partition_key");
-    check("order = 'key-local'", 1, "was removed: choose key");
     check("fair = true", 1, "partition key");
     check("cwd = 'nowhere'", 1, "rowq.toml:1:1: cwd");
     check("[[subscription.kind]]\nname = 'k'\nexec = './gone -v'", 1, "gone is missing");
@@ -199,11 +198,6 @@ TEST_P(WorkDeployment, a_check_finds_mistakes_and_changes_nothing) {
     check("max_atempts = 3", 1, "did you mean \"max_attempts\"?");
     check("[[schedule]]\nnaem = 's'", 1, "did you mean \"name\"?");
     check("kind = [{ name = 'a' }, { name = 'b', aliases = ['a'] }]", 1, "named twice");
-    for (const std::string old :
-         {"fifo_all", "fifo_order", "ordered_by_key", "unordered_keys", "key_weights",
-          "pool_weight", "pool_priority", "[[table]]\nfifo", "[[table]]\nretry_after",
-          "[[schedule]]\ntz", "[[limit]]\nper_key"})
-        check(old + " = true", 1, "it was replaced by");
     check(schedule + "[[limit]]\nconcurrency = 1", 0, "is valid");
     EXPECT_EQ(ends("rowq schedule ls --json; rowq limit --json; test ! -e ran"), "");
     ends("rowq work --config rowq.toml --drain && rowq schedule run s");

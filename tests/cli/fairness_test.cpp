@@ -56,11 +56,9 @@ TEST_P(FairWorkOptions, are_checked) {
         EXPECT_NE(ended.status, 0) << arguments;
         EXPECT_NE(ended.err.find(words), std::string::npos) << ended.err;
     };
-    fails("work --exec true --order key-local", "was removed: choose key");
     fails("work --exec true --fair a=0", "KEY=N");
     fails("work --exec true --fair a=1 --fair a=2", "already has a weight");
     fails("work --exec true --timeout 0s --drain", "would fail every job");
-    fails("init --with partition-key", "write key-index");
 }
 
 }} // namespace rowq::test

@@ -67,9 +67,11 @@ TEST_P(Hostile, extreme_values_in_control_tables_stop_no_command) {
     };
     add_schedule("deep", R"({"headers":)" + deep.substr(280'000, 40'000) + "}");
     add_schedule("huge", R"({"every_ms":1e300})");
-    insert("rowq_pauses", "'other', " + min);
-    insert("rowq_requests", "'a', 'not a number', 'remove', " + min + ", " + max);
-    insert("rowq_limits", "'default', 0, " + max + ", " + max + ", " + min + ", " + max + ", NULL");
+    insert("rowq_pauses", "'other', " + min + ", 7");
+    insert("rowq_cancel_requests", "'a', 'not a number', 'remove', " + min + ", " + max);
+    insert(
+        "rowq_limits",
+        "'default', 0, " + max + ", " + max + ", " + min + ", " + max + ", NULL, " + max);
     insert("rowq_limit_usage", "'default', 0, 1, " + min + ", '1:x 2:1:" + max + ":0', " + max);
     for (const char* command :
          {"rowq stats", "rowq ls", "rowq explain 1", "rowq limit", "rowq workers"})
@@ -78,7 +80,7 @@ TEST_P(Hostile, extreme_values_in_control_tables_stop_no_command) {
     EXPECT_TRUE(has(schedules, R"("every_seconds":3600)") && has(schedules, "cannot read"));
     EXPECT_FALSE(has(schedules, R"("every_seconds":0)")) << schedules;
     output_of("rowq pause");
-    session().run("UPDATE rowq_requests SET fingerprint = " + max);
+    session().run("UPDATE rowq_pauses SET changed_ms = " + max);
     session().run("UPDATE rowq_schedules SET revision = " + max);
     output_of("rowq resume && rowq schedule add good --every 2h x");
     const auto worker = start("exec " + work("--listen 127.0.0.1:0 --exec 'echo ran >>log'"));
@@ -89,11 +91,11 @@ TEST_P(Hostile, extreme_values_in_control_tables_stop_no_command) {
 
 // Only SQLite lets a column hold a value of another type.
 TEST_P(HostileOnSqlite, a_damaged_limit_or_pause_still_holds_jobs_back) {
-    insert("rowq_limits", "'a', 0, 'many', NULL, NULL, NULL, NULL");
-    insert("rowq_limits", "'b', 0, NULL, 5, NULL, NULL, NULL");
-    insert("rowq_limits", "'c', 0, 9, NULL, NULL, NULL, NULL");
-    insert("rowq_limits", "'c', 'yes', 2, NULL, NULL, NULL, NULL");
-    insert("rowq_pauses", "'default', 'yesterday'");
+    insert("rowq_limits", "'a', 0, 'many', NULL, NULL, NULL, NULL, 0");
+    insert("rowq_limits", "'b', 0, NULL, 5, NULL, NULL, NULL, 0");
+    insert("rowq_limits", "'c', 0, 9, NULL, NULL, NULL, NULL, 0");
+    insert("rowq_limits", "'c', 'yes', 2, NULL, NULL, NULL, NULL, 0");
+    insert("rowq_pauses", "'default', 'yesterday', 'yes'");
     const auto limits = output_of("rowq limit --json");
     EXPECT_EQ(std::ranges::count(limits, '\n'), 3) << limits;
     EXPECT_TRUE(has(limits, R"("concurrency":1)") && has(limits, R"("concurrency":2)")) << limits;
@@ -127,7 +129,7 @@ TEST_P(HostileOnSqlite, a_suggested_command_is_safe_to_paste_for_any_queue) {
         const auto start = fix.find('`') + 1;
         folder.write("pasted", fix.substr(start, fix.rfind('`') - start));
         output_of("bash pasted && test ! -e pwned");
-        EXPECT_EQ(session().number("SELECT count(*) FROM rowq_pauses"), 0) << fix;
+        EXPECT_EQ(session().number("SELECT sum(is_paused) FROM rowq_pauses"), 0) << fix;
     }
 }
 

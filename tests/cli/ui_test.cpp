@@ -431,7 +431,7 @@ TEST_P(UiAccess, survives_deep_json_and_extreme_counters) {
         session().run(
             "INSERT INTO rowq_counters VALUES ('rowq_jobs', strftime('%s') / 60 * 60000, '" +
             queue +
-            "', 9223372036854775807, 0, 0, 0, -1, -9223372036854775807, 9223372036854775807)");
+            "', 9223372036854775807, 0, 0, 0, -1, -9223372036854775807, 9223372036854775807, 0)");
     serve();
     get("/activity");
     post("/pause", std::string(100'000, '[') + std::string(100'000, ']'), 400);

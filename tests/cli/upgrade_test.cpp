@@ -1,4 +1,5 @@
-// The jobs of an earlier version, in every state that has a special encoding, survive the upgrade.
+// The conversion of a SQLite database of rowq 0.11. tests/guides/upgrade_test.py runs that version
+// itself, on all databases.
 #include "cli/program_fixture.hpp"
 #include "support/paths.hpp"
 
@@ -6,46 +7,89 @@
 
 namespace rowq::test { namespace {
 
-class DatabaseOfVersion010 : public CliTest {
+class DatabaseOfVersion011 : public CliTest {
 protected:
     void SetUp() override {
         CliTest::SetUp();
-        for (const auto& table : session().column(
-                 "SELECT name FROM sqlite_master WHERE type = 'table' AND name LIKE 'rowq%'"))
-            session().run("DROP TABLE " + table);
+        baseline = shape();
+        ASSERT_EQ(run("rowq uninstall").status, 0);
         std::ostringstream dump;
-        dump << std::ifstream(source_folder() + "/tests/cli/data/version_0_10.sql").rdbuf();
+        dump << std::ifstream(source_folder() + "/tests/cli/data/version_0_11.sql").rdbuf();
         session().run(dump.str());
+        // The outcome must not depend on the age of the dump.
+        session().run(
+            "UPDATE rowq_workers SET heartbeat_ms = 1; UPDATE rowq_promises SET check_us = 9e15;"
+            "UPDATE rowq_jobs SET locked_until = '2000-01-01 00:00:00.000000' WHERE id = 9;"
+            "UPDATE rowq_jobs SET retry_after = '2000-01-01 00:00:00.000000' WHERE id >= 9");
     }
+
+    // The columns and indexes of the control tables.
+    [[nodiscard]] std::vector<std::string> shape() {
+        return session().column(
+            "SELECT m.name || coalesce(' ' || c.name || c.type || c.pk, '') FROM sqlite_master m LEFT JOIN"
+            " pragma_table_info(m.name) c WHERE m.name LIKE 'rowq%' AND tbl_name <> 'rowq_jobs' ORDER BY 1");
+    }
+    void expect_refusal(const std::string& command, const std::string& reason) {
+        const auto before = shape();
+        EXPECT_PRED_FORMAT2(testing::IsSubstring, reason, run(command).err);
+        EXPECT_EQ(shape(), before);
+    }
+
+    std::vector<std::string> baseline;
 };
-ROWQ_CASES(DatabaseOfVersion010, cases_where([](const Case& c) {
+ROWQ_CASES(DatabaseOfVersion011, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(DatabaseOfVersion010, keeps_its_waiting_cancelled_and_deferred_jobs) {
-    EXPECT_PRED_FORMAT2(testing::IsSubstring, "rowq migrate", run(work("--exec true")).err);
-    ASSERT_EQ(run("rowq migrate").status, 0);
-    const auto worker = start("exec " + work(R"sh(--exec 'eval "$(cat)"')sh"));
+TEST_P(DatabaseOfVersion011, gets_the_baseline_and_keeps_its_jobs) {
+    expect_refusal(work("--exec true"), "rowq migrate");
+    expect_refusal("rowq push x", "rowq migrate");
+    ASSERT_EQ(run("rowq migrate").err, "");
+    EXPECT_EQ(shape(), baseline);
+    const auto worker = start("touch fixed; exec " + work(R"sh(--exec 'eval "$(cat)"')sh"));
     const auto ended = run(R"sh(set -e
-        rowq ls --state cancelled | grep -c '^5 '
-        rowq result --timeout 60s 8
-        touch fixed
-        { rowq event send go ''; rowq cancel 6; rowq redrive 2 5; } >/dev/null
-        rowq result --timeout 60s --raw 5 7)sh");
-    EXPECT_EQ(ended.out, "1\ncleanup\nredriven\ndeferred\n") << ended.err;
-    // The steps of job 1 do not tell their order, so it runs only once they are gone.
-    EXPECT_TRUE(eventually(
-        [&] { return run("rowq show 1").out.find("steps of rowq 0.11") != std::string::npos; }));
-    session().run("DELETE FROM rowq_promises WHERE scope = 'steps:1'");
-    EXPECT_EQ(run("rowq result --timeout 60s --raw 1 4").out, "first\ndependent\n");
-    EXPECT_TRUE(eventually([&] { return run("rowq result 3").out == "revived\n"; }));
+        { rowq redrive 4 5; rowq retry 6 8; } >/dev/null
+        rowq result --timeout 60s --raw 4 5 6 7 8 9 10 11)sh");
+    EXPECT_EQ(ended.out, "late\nredriven\nscheduled\ndependent\nretried\ncrashed\ndeferred\ndue\n")
+        << ended.err;
 }
 
-TEST_P(DatabaseOfVersion010, doctor_asks_for_the_order_of_partition_keys) {
-    session().run("ALTER TABLE rowq_jobs ADD partition_key text");
-    const std::string doctor = " --quiet && rowq doctor --json | grep -c order_not_chosen";
-    EXPECT_EQ(run("rowq migrate >/dev/null" + doctor).out, "1\n");
-    EXPECT_EQ(run("rowq init --order none >/dev/null" + doctor).out, "0\n");
+TEST_P(DatabaseOfVersion011, a_dead_job_repeats_its_steps_only_if_an_operator_asks) {
+    const auto drain = work(R"sh(--drain --max-attempts 1 --exec 'eval "$(cat)"')sh");
+    const auto first = run("rowq migrate && touch fixed && rowq redrive 2 && " + drain);
+    EXPECT_EQ(first.out.find("paid"), std::string::npos);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "charge (rowq 0.11)", first.err);
+    const auto second = run("rowq redrive 2 --from-step 'charge (rowq 0.11)' && " + drain);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "paid", second.out) << second.err;
+}
+
+TEST_P(DatabaseOfVersion011, keeps_what_was_hidden_in_other_rows) {
+    session().run(
+        "INSERT INTO rowq_counters VALUES ('t', 60000, 'q', 5, 2, 0, 0, 0, 0, 0), ('t', 60001, 'q', 0, 3, 0, 0, 0, 0, 0);"
+        "INSERT INTO rowq_requests VALUES ('rowq_jobs', 'r', '9', 'mark_dead', 0, 0);"
+        "INSERT INTO rowq_tables VALUES ('a', '+format-2', NULL, NULL), ('b', 'lease+format-2', NULL, 'strict');"
+        "DELETE FROM rowq_pauses");
+    ASSERT_EQ(run("rowq migrate").err, "");
+    EXPECT_EQ(
+        session().one(
+            "SELECT group_concat(succeeded || dropped) FROM rowq_counters WHERE table_name = 't'"),
+        "23");
+    EXPECT_EQ(session().one("SELECT group_concat(job_id) FROM rowq_cancel_requests"), "9");
+    EXPECT_EQ(session().one("SELECT group_concat(queue) FROM rowq_pauses"), "paused");
+    EXPECT_EQ(
+        session().one(
+            "SELECT group_concat(claim || ' ' || coalesce(job_order, '')) FROM rowq_tables WHERE table_name < 'c'"),
+        "lease queue");
+    EXPECT_EQ(session().one("SELECT name FROM rowq_schedules WHERE progress <> ''"), "added");
+}
+
+TEST_P(DatabaseOfVersion011, is_not_converted_while_it_is_in_use) {
+    session().run("UPDATE rowq_jobs SET failed_at = NULL WHERE id = 2");
+    expect_refusal("rowq migrate", "beginning with job 2 ");
+    session().run("INSERT INTO rowq_workers VALUES ('other', 'x', 'old:1', '0.11.0', '{}', 9e12)");
+    expect_refusal("rowq init", "worker old:1 runs rowq 0.11.0");
+    session().run("DELETE FROM rowq_migrations WHERE version > 13");
+    expect_refusal("rowq migrate", "older than rowq 0.11");
 }
 
 }} // namespace rowq::test

@@ -316,7 +316,7 @@ TEST_P(DoctorOnEachDatabase, reports_missing_control_tables_and_registration_con
     EXPECT_TRUE(with.has("error registration_conflict"));
 
     session().run("DROP TABLE rowq_counters");
-    EXPECT_TRUE(examine().has("info control_tables", "outdated"));
+    EXPECT_TRUE(examine().has("error control_tables", "rowq migrate"));
 }
 
 TEST_P(DoctorOnEachDatabase, reports_queues_without_workers_pauses_and_stuck_jobs) {

@@ -448,12 +448,11 @@ TEST_P(DrillOnServers, a_limit_needs_a_privilege_that_the_worker_lacks) {
     expect(1, "claims_failing", "rowq_limit_usage");
 }
 
-TEST_P(DrillOnServers, the_worker_may_not_read_limits_or_run_schedules) {
+TEST_P(DrillOnServers, the_worker_may_not_run_schedules) {
     create_user();
-    sql("REVOKE ALL ON rowq_limits FROM " + user + "; REVOKE INSERT ON jobs FROM " + user);
+    sql("REVOKE INSERT ON jobs FROM " + user);
     admin().add_schedule({.name = "yearly", .every = 24h * 365, .queue = "q"});
     work();
-    expect_finding("limits_unreadable");
     await_text(
         [&] { return warnings_of(Admin(*workers, table), {}); }, "missing_privileges",
         "for schedules");

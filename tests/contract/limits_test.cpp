@@ -215,22 +215,7 @@ TEST_P(LimitedLeases, each_key_has_its_own_rate_and_its_row_expires) {
         eventually([&] { return session().number("SELECT count(*) FROM rowq_limit_usage") == 0; }));
 }
 
-TEST_P(LimitedLeases, a_declaration_keeps_a_later_change_until_its_values_change) {
-    const Limit declared{.queue = "q", .concurrency = 10, .rate = Rate{5, 1min}};
-    const Limit lowered{.queue = "q", .concurrency = 1};
-    EXPECT_TRUE(admin().declare_limit(declared));
-    EXPECT_EQ(status().limit, declared);
-    admin().set_limit(lowered);
-    EXPECT_FALSE(admin().declare_limit(declared));
-    EXPECT_EQ(status().limit, lowered);
-    EXPECT_TRUE(admin().declare_limit({.queue = "q", .concurrency = 20}));
-    EXPECT_EQ(status().limit.concurrency, 20);
-    EXPECT_FALSE(admin().delete_limit("q", true));
-    EXPECT_TRUE(admin().delete_limit("q"));
-    EXPECT_TRUE(admin().limits().empty());
-}
-
-TEST_P(LimitedLeases, pauses_work_without_the_tables_and_a_known_limit_fails_closed) {
+TEST_P(LimitedLeases, a_known_limit_fails_closed_without_its_tables) {
     admin().set_limit({.queue = "q", .concurrency = 1});
     auto worker = broker();
     worker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
@@ -238,16 +223,11 @@ TEST_P(LimitedLeases, pauses_work_without_the_tables_and_a_known_limit_fails_clo
     session().run("DROP TABLE rowq_limits; DROP TABLE rowq_limit_usage");
     ASSERT_TRUE(eventually_reported(Event::Kind::error));
     add({.id = 1});
-    admin().pause("q");
-    ASSERT_TRUE(eventually_reported(Event::Kind::paused));
+    ASSERT_TRUE(
+        eventually([&] { return recorder->has_said(Event::Kind::warning, "rowq migrate"); }));
     EXPECT_EQ(untouched(), 1);
-    EXPECT_TRUE(admin().limits().empty());
-    const auto error = error_of([&] { admin().set_limit({.queue = "q", .concurrency = 1}); });
-    ASSERT_TRUE(error);
-    EXPECT_NE(error->text().find("rowq migrate"), std::string::npos);
 
     migrate(console(), {.table = "jobs"});
-    admin().resume("q");
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
 }
 

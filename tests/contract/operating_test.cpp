@@ -49,7 +49,7 @@ protected:
         return count("failed_at IS NOT NULL AND last_error = 'cancelled by an operator'");
     }
     [[nodiscard]] bool has_no_requests() {
-        return session().number("SELECT count(*) FROM rowq_requests WHERE id NOT LIKE 'z%'") == 0;
+        return session().number("SELECT count(*) FROM rowq_cancel_requests") == 0;
     }
 
 private:
@@ -448,7 +448,7 @@ TEST_P(Cancelling, interrupts_and_heartbeats_do_not_wait_for_the_directives) {
 
 TEST_P(Cancelling, the_holder_spares_a_job_that_a_stale_request_names) {
     add({.id = 1});
-    session().run("INSERT INTO rowq_requests VALUES ('jobs', 'r', '1', 'remove', 12, 0)");
+    session().run("INSERT INTO rowq_cancel_requests VALUES ('jobs', 'r', '1', 'remove', 12, 0)");
     auto worker = broker();
     worker.subscribe(mortal_jobs(), "q", [](const std::string&) {});
     worker.start();
@@ -480,7 +480,7 @@ TEST_P(Cancelling, a_batch_keeps_its_other_outcomes) {
 
 TEST_P(Cancelling, a_request_uses_the_description_of_its_jobs_queue) {
     add({.id = 1, .due = far_future});
-    session().run("INSERT INTO rowq_requests VALUES ('jobs', 'r', '1', 'mark_dead', 0, 0)");
+    session().run("INSERT INTO rowq_cancel_requests VALUES ('jobs', 'r', '1', 'mark_dead', 0, 0)");
     auto worker = broker();
     worker.subscribe(jobs(), "other", [](const std::string&) {});
     worker.subscribe(mortal_jobs(), "q", [](const std::string&) {});
@@ -844,12 +844,12 @@ TEST_P(Restoring, only_a_resume_ends_a_pause_whose_rows_are_gone) {
     gate.open();
     admin().pause("q");
     admin().resume("q");
-    session().run("CREATE TABLE old_dump AS SELECT * FROM rowq_requests");
+    session().run("CREATE TABLE old_dump AS SELECT * FROM rowq_pauses");
     admin().pause("q");
     add({.id = 1});
     const auto worker = started_worker();
-    session().run("DELETE FROM rowq_pauses; DELETE FROM rowq_requests");
-    session().run("INSERT INTO rowq_requests SELECT * FROM old_dump");
+    session().run("DELETE FROM rowq_pauses");
+    session().run("INSERT INTO rowq_pauses SELECT * FROM old_dump");
     wait_for_a_reading(worker);
     ASSERT_TRUE(is_paused(worker));
     EXPECT_TRUE(eventually_warns("the pause of queue q is missing"));
@@ -861,7 +861,7 @@ TEST_P(Restoring, only_a_resume_ends_a_pause_whose_rows_are_gone) {
 
 TEST_P(Restoring, a_pause_outlasts_its_table) {
     gate.open();
-    session().run("INSERT INTO rowq_pauses VALUES ('jobs', 'q', 0)"); // as version 0.9.0 pauses
+    admin().pause("q");
     add({.id = 1});
     const auto worker = started_worker();
     session().run("ALTER TABLE rowq_pauses RENAME TO old_pauses");
@@ -882,7 +882,7 @@ TEST_P(Restoring, only_its_removal_ends_a_limit_whose_rows_are_gone) {
     insert_range(session(), 1, 3);
     const auto worker = started_worker(3);
     ASSERT_TRUE(eventually_reported(Event::Kind::started));
-    session().run("DELETE FROM rowq_limits; DELETE FROM rowq_requests");
+    session().run("DELETE FROM rowq_limits");
     wait_for_a_reading(worker);
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
     admin().delete_limit("q");
@@ -890,22 +890,8 @@ TEST_P(Restoring, only_its_removal_ends_a_limit_whose_rows_are_gone) {
     gate.open();
 }
 
-TEST_P(Restoring, a_new_worker_knows_the_pauses_and_limits_of_emptied_tables) {
-    const Limit limit{.queue = "a b", .concurrency = 2, .rate = Rate{3, 1min, 4}};
-    admin().pause("q");
-    admin().set_limit(limit);
-    session().run("DELETE FROM rowq_pauses; DELETE FROM rowq_limits");
-    EXPECT_TRUE(is_paused(started_worker()));
-    ASSERT_EQ(admin().limits().size(), 1U);
-    EXPECT_EQ(admin().limits().at(0).limit, limit);
-    EXPECT_TRUE(admin().resume("q"));
-    EXPECT_TRUE(admin().delete_limit("a b"));
-    EXPECT_FALSE(is_paused(started_worker()));
-    EXPECT_TRUE(admin().limits().empty());
-}
-
 TEST_P(Restoring, a_new_worker_waits_for_a_missing_table) {
-    for (const std::string table : {"rowq_pauses", "rowq_counters", "rowq_limits"}) {
+    for (const std::string table : {"rowq_pauses", "rowq_wakeups", "rowq_limits"}) {
         session().run("DROP TABLE " + table);
         const auto worker = started_worker();
         ASSERT_TRUE(is_paused(worker)) << table;

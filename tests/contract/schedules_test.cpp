@@ -144,7 +144,6 @@ TEST_P(Schedules, keep_their_state_when_declared_again) {
 }
 
 TEST_P(Schedules, run_only_where_they_are_declared) {
-    admin().add_schedule(rare()); // as version 0.10 has stored a declaration
     declaring_broker({rare(), rare("kept")}).stop();
     admin().add_schedule(rare("added"));
     make_due();
@@ -219,7 +218,7 @@ TEST_P(Schedules, keep_their_due_runs_through_an_edit_and_a_pause) {
     EXPECT_EQ(stored().last_run, latest);
 }
 
-// The row is as version 0.9.0 leaves it after the database's clock was 30 days ahead.
+// The row has no progress, and dates from when the database's clock was 30 days ahead.
 TEST_P(Schedules, continue_if_their_next_run_is_too_far_ahead) {
     for (const char* name : {"s", "resumed"})
         admin().add_schedule({.name = name, .every = 1s, .queue = "q", .payload = name});
@@ -499,13 +498,10 @@ TEST_P(Schedules, are_optional_and_not_run_by_a_draining_broker) {
     declaring.schedule(jobs(), rare());
     EXPECT_NE(start_error(declaring).value().text().find("rowq migrate"), std::string::npos);
     const auto running = scheduling_broker();
-    admin().pause();
-    EXPECT_TRUE(eventually_reported(Event::Kind::paused));
     migrate(*client, {.table = "jobs"});
     admin().add_schedule(rare());
     make_due();
     EXPECT_TRUE(eventually([&] { return count() == 1; }));
-    EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "schedule"));
 }
 
 // The transaction stalls after its insert, as it would in a process that is suspended.

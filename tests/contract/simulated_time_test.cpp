@@ -159,7 +159,7 @@ TEST_F(SimulatedTime, the_lease_of_a_crashed_worker_expires) {
 
 TEST_F(SimulatedTime, another_broker_is_elected_when_the_maintainer_stops) {
     const std::string live_leases =
-        "rowq_requests WHERE action = 'maintain' AND requested_ms > (strftime('%s', 'now') - 10) * 1000";
+        "rowq_maintenance_leases WHERE renewed_ms > (strftime('%s', 'now') - 10) * 1000";
     auto& successor = add_broker();
     for (auto& one : brokers) {
         one.subscribe(jobs, "q", succeed);

@@ -98,7 +98,7 @@ protected:
         return session().column("SELECT payload FROM jobs ORDER BY id");
     }
     [[nodiscard]] long long keys() {
-        return session().number("SELECT count(*) FROM rowq_unique_keys");
+        return session().number("SELECT count(*) FROM rowq_unique_windows");
     }
 
     // Calls `act` with the numbers below `threads`, all at once.
@@ -533,7 +533,7 @@ TEST_P(UniqueKeys, a_window_outlasts_its_job) {
     session().run("DELETE FROM jobs");
     EXPECT_EQ(
         publisher->push_unique("key", "b", {.window = 1h}), (PushResult{first.id, duplicate}));
-    session().run("UPDATE rowq_unique_keys SET window_end_us = 1");
+    session().run("UPDATE rowq_unique_windows SET end_us = 1");
     EXPECT_EQ(publisher->push_unique("key", "c", {.window = 1h}).outcome, inserted);
 }
 
@@ -621,7 +621,7 @@ TEST_P(UniqueKeys, what_cannot_work_is_refused) {
     session().run("DROP INDEX jobs_unique_key" + of("", "", " ON jobs"));
     const auto hint = error_of([&] { push("a"); }).value().text();
     session().run(hint.substr(hint.find("CREATE UNIQUE INDEX")));
-    session().run("DROP TABLE rowq_requests");
+    session().run("DROP TABLE rowq_cancel_requests");
     const auto error = error_of([&] { push("a"); });
     EXPECT_NE(error.value().text().find("rowq migrate"), std::string::npos);
     EXPECT_EQ(count(), 0);

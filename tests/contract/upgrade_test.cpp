@@ -1,4 +1,4 @@
-// What every standard table offers, and how a table of rowq 0.10 gets there.
+// What every standard table offers, and how a table that lacks some columns gets there.
 #include "support/matrix.hpp"
 
 #include <rowq/admin.hpp>
@@ -12,16 +12,13 @@ using namespace std::chrono_literals;
 
 class TableVersions : public QueueTest {
 protected:
-    // Makes rowq_jobs and its registration look as rowq 0.10 left them.
-    void create_old_table(Broker& owner, bool has_key) {
+    void create_old_table(Broker& owner) {
         create_standard_table(owner);
         session().run(
             std::string("DROP INDEX rowq_jobs_unique_key") + (mysql() ? " ON rowq_jobs" : ""));
         if (!mysql()) session().run("DROP INDEX rowq_jobs_keyed");
         for (const std::string column : {"unique_key", "unique_slot", "partition_key"})
             session().run("ALTER TABLE rowq_jobs DROP COLUMN " + column);
-        if (has_key) session().run("ALTER TABLE rowq_jobs ADD partition_key varchar(255)");
-        session().run("UPDATE rowq_tables SET claim = 'lease'");
     }
 
     // Returns why a worker does not start, or an empty string.
@@ -41,10 +38,6 @@ protected:
             .drain();
         worker.run();
         return seen;
-    }
-
-    std::vector<std::string> stored_claims() {
-        return session().column("SELECT claim FROM rowq_tables ORDER BY table_name");
     }
 };
 ROWQ_CASES(TableVersions, cases_of(ClaimStrategy::lease));
@@ -76,7 +69,7 @@ TEST_P(DefaultOrder, a_limit_of_four_per_tenant_runs_four_jobs_at_a_time) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 10));
 }
 
-TEST_P(TableVersions, a_new_table_has_both_keys_and_needs_no_choice_of_order) {
+TEST_P(TableVersions, a_new_table_has_both_keys) {
     auto owner = broker();
     Publisher<std::string> publisher(owner, create_standard_table(owner), "q");
     for (const char* payload : {"a", "b"})
@@ -85,23 +78,9 @@ TEST_P(TableVersions, a_new_table_has_both_keys_and_needs_no_choice_of_order) {
     EXPECT_EQ(drain(), "a");
 }
 
-TEST_P(TableVersions, existing_keys_need_a_choice_of_order) {
-    auto owner = broker();
-    EXPECT_NE(refusal(jobs().partition_key("account")).find("--order none"), std::string::npos);
-    create_old_table(owner, true);
-    init_standard_table(owner);
-    EXPECT_NE(refusal(standard_table()).find("--order none"), std::string::npos);
-    EXPECT_EQ(refusal(standard_table(), true), "");
-    EXPECT_EQ(refusal(standard_table({.order = Ordering::none})), "");
-    register_table(owner, "rowq_jobs", {"lease", "", Ordering::none});
-    EXPECT_EQ(refusal(standard_table()), "");
-    register_table(owner, "rowq_jobs", {"lease"}, {.replace = true});
-    EXPECT_EQ(refusal(standard_table()), "");
-}
-
 TEST_P(TableVersions, an_old_table_works_unaltered_until_init_upgrades_it) {
     auto owner = broker();
-    create_old_table(owner, false);
+    create_old_table(owner);
     const auto old_description = create_standard_table(owner);
     EXPECT_ANY_THROW(session().run("SELECT unique_key FROM rowq_jobs"));
     Publisher<std::string> publisher(owner, standard_table(), "q");
@@ -119,42 +98,6 @@ TEST_P(TableVersions, an_old_table_works_unaltered_until_init_upgrades_it) {
     EXPECT_EQ(refusal(standard_table()), "");
     EXPECT_EQ(refusal(standard_table(), true), "");
     EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "index"));
-    const auto by_another_column = rowq::table("rowq_jobs")
-                                       .id("id")
-                                       .queue("queue")
-                                       .locked_until("locked_until")
-                                       .due_at("retry_after")
-                                       .attempt("attempt")
-                                       .failed_at("failed_at")
-                                       .partition_key("kind")
-                                       .payload("payload");
-    EXPECT_PRED_FORMAT2(testing::IsSubstring, "--order none", refusal(by_another_column));
-}
-
-// Older versions refuse a claim strategy that they cannot parse.
-TEST_P(TableVersions, init_and_migrate_shut_out_old_workers) {
-    using ClaimNames = std::vector<std::string>;
-    auto owner = broker();
-    create_old_table(owner, false);
-    init_standard_table(owner);
-    EXPECT_EQ(stored_claims(), ClaimNames{"lease+format-2"});
-    session().run("UPDATE rowq_tables SET claim = 'lease+unique-keys'");
-    EXPECT_EQ(find_registration(owner, "rowq_jobs"), Registration{"lease"});
-    migrate(owner, {.table = "jobs"});
-    EXPECT_EQ(stored_claims(), (ClaimNames{"+format-2", "lease+format-2"}));
-    EXPECT_FALSE(find_registration(owner, "jobs"));
-    register_table(owner, jobs());
-    EXPECT_EQ(stored_claims(), ClaimNames(2, "lease+format-2"));
-}
-
-TEST_P(TableVersions, a_worker_does_not_start_beside_an_old_one) {
-    auto owner = broker();
-    const auto table = create_standard_table(owner);
-    session().run(
-        "INSERT INTO rowq_workers VALUES ('rowq_jobs', 'x', 'old:1', '0.10.0', '{}', 9000000000000)");
-    EXPECT_NE(refusal(table).find("worker old:1 runs rowq 0.10.0"), std::string::npos);
-    session().run("UPDATE rowq_workers SET heartbeat_ms = 1");
-    EXPECT_EQ(refusal(table), "");
 }
 
 class LiveUpgrade : public TableVersions {
@@ -184,7 +127,7 @@ ROWQ_CASES(LiveUpgrade, cases_where([](const Case& c) {
 
 TEST_P(LiveUpgrade, lets_writers_pass_while_it_waits_to_add_a_column) {
     auto owner = broker();
-    create_old_table(owner, false);
+    create_old_table(owner);
     expect_writers_to_pass(owner, "ALTER TABLE");
 }
 

@@ -27,7 +27,7 @@ protected:
         return start({{"queue", queue}, {"keep_done_ms", keep_ms}, {"poll_ms", "1000"}});
     }
     [[nodiscard]] long long leases() {
-        return session().number("SELECT count(*) FROM rowq_requests WHERE action = 'maintain'");
+        return session().number("SELECT count(*) FROM rowq_maintenance_leases");
     }
     [[nodiscard]] bool prunes_a_job(const std::string& queue) {
         add({.id = -1, .queue = queue, .due = far_future});
@@ -40,8 +40,7 @@ protected:
     void expect_takeover_after(int signal) {
         const auto successor = start_pruning("q");
         const auto renewal = [&] {
-            return session().number(
-                "SELECT max(requested_ms) FROM rowq_requests WHERE action = 'maintain'");
+            return session().number("SELECT max(renewed_ms) FROM rowq_maintenance_leases");
         };
         const auto before = renewal();
         ASSERT_TRUE(eventually([&] { return renewal() > before; })); // the worst time to fail

@@ -102,7 +102,7 @@ TEST_P(StalledCommitsOnPostgres, delay_no_heartbeat_and_no_election) {
     Broker first = broker();
     subscribe(first);
     const auto lease_holder = [&] {
-        return session().one("SELECT coalesce(min(id), '') FROM rowq_requests WHERE id LIKE 'zm%'");
+        return session().one("SELECT coalesce(min(id), '') FROM rowq_maintenance_leases");
     };
     ASSERT_TRUE(eventually([&] { return !lease_holder().empty(); }));
     const auto first_holder = lease_holder();

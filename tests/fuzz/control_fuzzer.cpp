@@ -50,7 +50,7 @@ void check_definition(std::string_view input) try {
 // An empty line is NULL.
 db::Result limit_row(std::string_view input) {
     db::Result row;
-    row.columns = 7;
+    row.columns = 8;
     while (row.values.size() < row.columns) {
         const auto line = input.substr(0, input.find('\n'));
         input.remove_prefix(std::min(line.size() + 1, input.size()));
@@ -65,7 +65,7 @@ void check_limit(std::string_view input) {
         return !std::holds_alternative<Null>(row.at(0, column));
     };
     const auto limits = control::decode_limits(row);
-    const Limit limit = limits.empty() ? Limit() : limits.front();
+    const Limit limit = limits.begin()->second.restriction.value_or(Limit());
     require(limit.concurrency.has_value() == is_set(2), "no value lifts a concurrency limit");
     require(limit.rate.has_value() == is_set(3), "no value lifts a rate limit");
     if (!limit.rate) return;

@@ -1,15 +1,17 @@
 """Follows docs/guides/operations/upgrade.md, on a database that the previous release has filled."""
 
+import itertools
 import os
 import subprocess
+import tempfile
 import time
-from unittest import mock
+from pathlib import Path
 
 import support
 
 PAGE = "guides/operations/upgrade.md"
 PREVIOUS = os.environ.get("ROWQ_PREVIOUS", "")
-WORK = "work", "--drain", "--exec", "cat; echo"
+WORK = "work", "--exec", 'eval "$(cat)"'
 
 
 class Upgrade:
@@ -18,78 +20,78 @@ class Upgrade:
             self.skipTest("this clone lacks the previous release")
         self.urls = {}
         self.create()
-        self.old("init", "--with", "unique-keys")
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        support.run(support.ROOT / "tests/cli/data/fill_version_0_11.sh", **self.environment(PREVIOUS))
+        self.sql("UPDATE rowq_workers SET heartbeat_ms = 1")  # that of the worker that the script has killed
+
+    def environment(self, program):
+        path = os.path.dirname(program) + os.pathsep + os.environ["PATH"]
+        return {"cwd": self.folder, "env": os.environ | {"ROWQ_DB": self.urls["owner"], "PATH": path}}
 
     def old(self, *arguments, **options):
-        return support.run(PREVIOUS, "--db", self.urls["owner"], *arguments, **options)
+        return support.run(PREVIOUS, *arguments, **self.environment(PREVIOUS), **options)
 
     def start(self, program, *arguments):
-        process = subprocess.Popen([program, "--quiet", "--db", self.urls["owner"], *arguments], stdout=subprocess.PIPE, text=True)
-        self.enterContext(process)
+        process = self.enterContext(subprocess.Popen([program, "--quiet", *arguments], stdout=subprocess.DEVNULL, **self.environment(program)))
         self.addCleanup(process.kill)
         return process
 
-    def upgrade(self):
-        *changes, doctor = (line.split()[1:] for line in support.code_blocks(PAGE, "sh")[0].splitlines())
-        for command in changes:
-            self.rowq("owner", *command)
-        report = self.rowq("owner", *doctor, check=False).stdout
-        self.assertIn("checks:", report)
-        # The test servers do not wait for the disk.
-        self.assertNotRegex(report, "(?m)^(error|warning) (?!unsafe_durability)")
+    def assert_nothing_is_lost(self):
+        def by(key, value, *command):
+            return {one[key]: one.get(value, False) for one in self.rowq_json("owner", *command)}
 
-    def test_old_and_new_workers_refuse_each_other(self):
-        old = self.start(PREVIOUS, "work", "--exec", "cat")
+        self.assertEqual(by("queue", "declared", "limit"), {"declared": True, "overridden": False})
+        self.assertEqual(by("name", "declared", "schedule", "ls"), {"declared": True, "added": False})
+        self.assertEqual(by("name", "paused", "schedule", "ls"), {"declared": False, "added": True})
+        self.assertEqual(by("queue", "payload_bytes", "history", "settings", "--queue", "secret")["secret"], 0)
+        self.assertEqual([queue for queue, paused in by("queue", "paused", "stats").items() if paused], ["paused"])
+        self.assertIn("succeeded", self.rowq("owner", "history").stdout)
+
+        Path(self.folder, "fixed").touch()
+        self.rowq("owner", "redrive", "2", "--from-step", "charge (rowq 0.11)")
+        self.rowq("owner", "redrive", "4", "5")
+        self.rowq("owner", "retry", "6", "8")
+        self.start(support.ROWQ, *WORK)
+        results = self.rowq("owner", "result", "--timeout", "60s", "--raw", *"1 2 4 5 6 7 8 9 10 11".split()).stdout
+        self.assertEqual(results.split(), "done paid late redriven scheduled dependent retried crashed deferred due".split())
+        self.wait_for(lambda: self.rowq("owner", "result", "3", check=False).stdout == "revived\n")
+        self.assertEqual(self.rowq("owner", "push", "x", "--unique-key", "w", "--unique-window", "1h").stdout, "11\n")
+
+    def wait_for(self, condition):
         deadline = time.monotonic() + support.TIMEOUT
-        while not self.rowq_json("owner", "workers"):
+        while not condition():
             self.assertLess(time.monotonic(), deadline)
-        self.rowq("owner", "migrate")
-        self.assertIn("cannot share the table", self.rowq("owner", *WORK, check=False).stderr)
-        self.assertIn("upgrade rowq", self.old(*WORK, check=False).stderr)
+
+    def test_the_two_versions_refuse_each_other(self):
+        job = self.old("push", "--queue", "steps", "rowq step a -- true && rowq job wait-for-event go").stdout.strip()
+        old = self.start(PREVIOUS, *WORK, "--queue", "steps")
+        self.wait_for(lambda: self.old("--json", "ls", "--queue", "steps", "--state", "waiting").stdout)
+        self.assertIn("runs rowq 0.11.0", self.rowq("owner", "migrate", check=False).stderr)
+        self.assertIn("rowq migrate", self.rowq("owner", *WORK, check=False).stderr)
         old.terminate()
         old.wait(support.TIMEOUT)
-        self.rowq("owner", *WORK)
+        self.assertIn(f"beginning with job {job} ", self.rowq("owner", "migrate", check=False).stderr)
+        self.old("cancel", job)
 
-    def test_jobs_unique_keys_limits_and_schedules_carry_over(self):
-        window = "daily", "--unique-window", "1h"
-        self.old("push", "plain")
-        self.old("push", "unique", "--unique", "key")
-        self.old("push", "windowed", "--unique", *window)
-        self.old("limit", "--queue", "default", "--concurrency", "1")
-        self.old("schedule", "add", "tick", "--every", "1s", "--queue", "ticks", "tock")
+        self.rowq("owner", *support.code_blocks(PAGE, "sh")[0].split()[1:])
+        for command in WORK, ["migrate"], ["init"]:
+            self.assertNotEqual(self.old(*command, check=False).returncode, 0)
+        self.assert_nothing_is_lost()
 
-        self.upgrade()
+    def test_a_conversion_that_is_killed_again_and_again(self):
+        for attempt in itertools.count():
+            process = self.start(support.ROWQ, "migrate")
+            time.sleep(0.01 * 1.05**attempt)
+            process.kill()
+            self.assertIn(process.wait(), (0, -9))
+            if process.returncode == 0:
+                break
+        self.assert_nothing_is_lost()
 
-        self.assertNotEqual(self.old(*WORK, check=False).returncode, 0)
-        for _ in range(2):
-            self.rowq("owner", "push", "duplicate", "--unique-key", *window)
-            self.rowq("owner", "push", "duplicate", "--unique-key", "key")
-            self.rowq("owner", "push", "new", "--unique-key", "other")
-        self.assertEqual([limit["concurrency"] for limit in self.rowq_json("owner", "limit")], [1])
-        self.assertEqual(self.rowq("owner", *WORK, "--workers", "4").stdout.split(), ["plain", "unique", "windowed", "new"])
-        ticks = self.start(support.ROWQ, "work", "--queue", "ticks", "--exec", "cat; echo; kill $PPID")
-        self.assertIn("tock", ticks.communicate(timeout=support.TIMEOUT)[0])
-
-    def test_workflows_resume_where_they_were(self):
-        script = '"$ROWQ" step first -- echo "$RELEASE"; "$ROWQ" job wait-for-event go'
-        work = "work", "--exec", f"set -e; {script}"
-        member = self.old("push", "member", "--group", "g").stdout.strip()
-        self.old("group", "close", "g")
-        callback = self.old("push", "callback", "--after-group", "g", "--result").stdout.strip()
-        with mock.patch.dict(os.environ, ROWQ=PREVIOUS, RELEASE="old"):
-            old = self.start(PREVIOUS, *work)
-        deadline = time.monotonic() + support.TIMEOUT
-        while len(self.old("--json", "ls", "--state", "waiting").stdout.splitlines()) < 2:
-            self.assertLess(time.monotonic(), deadline)
-        old.terminate()
-        old.wait(support.TIMEOUT)
-
-        self.upgrade()
-        self.rowq("owner", "event", "send", "go", "done")
-        with mock.patch.dict(os.environ, RELEASE="new"):
-            self.rowq("owner", *work, "--drain")
-        self.assertEqual(self.rowq("owner", "result", member).stdout.split(), ["old", "done"])
-        self.assertEqual(self.rowq("owner", "result", callback).stdout.split(), ["new", "done"])
+    def test_concurrent_conversions(self):
+        processes = [self.start(support.ROWQ, "migrate") for _ in range(4)]
+        self.assertEqual([process.wait(support.TIMEOUT) for process in processes], [0] * 4)
+        self.assert_nothing_is_lost()
 
 
 class Sqlite(Upgrade, support.Sqlite):

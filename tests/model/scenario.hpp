@@ -99,7 +99,8 @@ struct Scenario {
         constexpr std::array drivers{"handler", "transaction", "batch", "receiver"};
         auto text = fmt::format(
             "seed {}: order {} ({}), {}, {} workers, {} keys", seed,
-            orders.at(static_cast<std::size_t>(order)), to_string(fifo_order),
+            orders.at(static_cast<std::size_t>(order)),
+            to_string(detail::queue_ordering(fifo_order)),
             drivers.at(static_cast<std::size_t>(driver)), workers, keys);
         for (const auto& [on, name] :
              {std::pair(fair, "fair"),

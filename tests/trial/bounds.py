@@ -66,11 +66,12 @@ def rows(record):
         "rowq_tables": 2,
         "rowq_migrations": record["samples"][0]["rows"]["rowq_migrations"],
         "rowq_pauses": 0,
-        "rowq_unique_keys": 0,
+        "rowq_unique_windows": 0,
         "rowq_limits": 3,
         "rowq_schedules": 2,  # a retired schedule keeps its row
-        # A record for each limit and schedule, and a maintenance lease for each sort of process.
-        "rowq_requests": 20,
+        "rowq_cancel_requests": 0,
+        "rowq_history_settings": 0,
+        "rowq_maintenance_leases": 15,  # for each sort of process, and some that have expired
         # A killed process leaves its heartbeat for a while, but not one for each deploy.
         "rowq_workers": PROCESSES + min(kills, 8),
         # Two limits for each of four tenants, and one for all.

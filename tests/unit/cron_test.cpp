@@ -124,7 +124,7 @@ TEST(Cron, applies_the_policy_for_missed_runs) {
     const auto due = [&](MissedRuns policy, int limit, Timestamp from, Timestamp now) {
         const Schedule schedule{.cron = "@hourly", .missed = policy, .max_missed = limit};
         const cron::Timing timing(schedule);
-        cron::Progress progress("", {.schedule = schedule, .next_run = from}, 1, &timing, now);
+        cron::Progress progress("", {.schedule = schedule, .next_run = from}, now);
         auto taken = progress.take_due(schedule, timing, now);
         return Due{std::move(taken.runs), progress.next(), taken.skipped};
     };
@@ -170,13 +170,6 @@ public:
             store(progress, progress.next());
         }
     }
-    // What version 0.9.0 does for the policy `one`.
-    void work_without_progress(Timestamp run) {
-        jobs.insert(run);
-        row_.last_run = run;
-        row_.next_run = timing().next(run);
-        ++revision_;
-    }
     void pause(Timestamp now) {
         auto progress = load(now);
         const auto old = timing();
@@ -196,17 +189,13 @@ public:
     std::string stored;
 
 private:
-    [[nodiscard]] cron::Progress load(Timestamp now) const {
-        const auto known = timing();
-        return {stored, row_, revision_, &known, now};
-    }
+    [[nodiscard]] cron::Progress load(Timestamp now) const { return {stored, row_, now}; }
     void store(const cron::Progress& progress, std::optional<Timestamp> next) {
         row_.next_run = next;
-        stored = progress.encode(++revision_, next);
+        stored = progress.encode(next);
     }
 
     ScheduleInfo row_;
-    std::int64_t revision_ = 1;
 };
 
 TEST(Cron, gives_each_run_one_job_although_the_clock_was_ahead) {
@@ -241,17 +230,11 @@ TEST(Cron, keeps_the_pace_of_a_frequent_schedule_if_the_clock_goes_far_back) {
     }
 }
 
-TEST(Cron, knows_the_runs_of_an_older_version) {
+TEST(Cron, continues_with_damaged_progress) {
     const auto start = utc_minute("2026-01-01 00:00");
     SimulatedSchedule schedule({.every = 1s}, start);
     schedule.work(start + 1s);
-    for (const std::chrono::seconds time : {2s, 3s, 4s})
-        schedule.work_without_progress(start + time);
-    for (int second = 0; second <= 5; ++second) schedule.work(start + second * 1s);
-    schedule.work_without_progress(start + 720h);
-    schedule.work(start + 6s);
-    EXPECT_EQ(schedule.next(), start + 7s);
-    for (const char* damaged : {"x", "1 0 99999999999 0", "1 0 2 0 1 1 1 1 9 8 7 6", "-1"}) {
+    for (const char* damaged : {"x", "0 99999999999 0", "0 2 0 1 1 1 1 9 8 7 6", "-1"}) {
         schedule.stored = damaged;
         const auto run = schedule.next();
         schedule.work(run);

@@ -8,7 +8,7 @@
 #include "engine/claim/schema_tracker.hpp"
 #include "engine/claim/session_claim.hpp"
 #include "engine/consume/inbox.hpp"
-#include "engine/control/data_format.hpp"
+#include "engine/control/installation.hpp"
 #include "foundation/platform/threads.hpp"
 #include "storage/query/server_clock.hpp"
 
@@ -135,7 +135,8 @@ BrokerCore::~BrokerCore() {
     stopper_.stop();
     // These call into the consumers, so they must stop before the consumers are destroyed.
     timeouts_.clear();
-    schedules_.runners().clear();
+    declarations_.runners().clear();
+    for (auto& [table, declarer] : declarations_.declarers()) declarer.stop();
     for (auto& agent : agents_) agent.stop();
     key_upkeep_.clear();
     retention_.reset();
@@ -189,13 +190,14 @@ void BrokerCore::keep_only(consume::SubscriptionConfig config, std::shared_ptr<O
     options_.observer = std::move(observer);
 }
 
-void BrokerCore::declare(TableSpec table, Schedule schedule) {
+void BrokerCore::declare(const TableSpec& table, const std::variant<Schedule, Limit>& declaration) {
     const std::lock_guard lock(mutex_);
     if (state_ != State::starting)
         throw Error(
-            ErrorCode::closed, "the broker has started or stopped: use Admin::add_schedule()");
+            ErrorCode::closed,
+            "the broker has started or stopped: use Admin::add_schedule() or Admin::set_limit()");
     polls_.try_emplace(table.name(), std::make_shared<control::TablePoll>(*database_));
-    schedules_.declare(std::move(table), std::move(schedule));
+    declarations_.declare(table, declaration);
 }
 
 // Runs the startup checks of a subscription, throws their errors and reports their warnings.
@@ -231,7 +233,6 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     declared.set_lease(opened.queue.lease);
     const auto findings = registrations.check(declared);
     preflight::throw_errors(findings);
-    preflight::throw_errors(registrations.check_order_is_chosen(opened.queue.table, catalog));
     opened.warnings.insert(opened.warnings.end(), findings.begin(), findings.end());
     opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;
     if (auto& shards = opened.queue.shards; shards->can_fail_in_part())
@@ -272,12 +273,13 @@ broker::Consumers BrokerCore::open_all(consume::SharedPools& pools) {
     }
     broker::Consumers opened;
     control::RegistrationCheck registrations(*database_);
-    std::set<std::string> tables;
     for (auto& config : subscriptions_) {
         config.table = control::with_registered_key(*database_, config.table);
         opened.push_back(open(config, registrations, pools));
-        if (options_.use_control_tables && tables.insert(config.table.name()).second)
-            control::require_same_format(*database_, config.table.name());
+    }
+    for (const auto& [table, poll] : polls_) {
+        control::Schema schema(*database_, table);
+        if (options_.use_control_tables) static_cast<void>(control::compatible_version(schema));
     }
     return opened;
 }
@@ -286,7 +288,7 @@ void BrokerCore::check() {
     const std::lock_guard lock(mutex_);
     consume::SharedPools pools;
     static_cast<void>(open_all(pools));
-    schedules_.check(*database_, push_effects_of(*this));
+    declarations_.check(*database_, push_effects_of(*this));
 }
 
 void BrokerCore::start() {
@@ -318,7 +320,9 @@ void BrokerCore::start() {
     }
     state_ = State::running;
     for (auto& agent : agents_) agent.start();
-    for (auto& runner : schedules_.runners()) runner.service().start();
+    for (auto& [table, declarer] : declarations_.declarers())
+        declarer.start(std::ranges::count(agents_, table, &broker::TableAgent::table_name) == 0);
+    for (auto& runner : declarations_.runners()) runner.service().start();
     for (auto& upkeep : key_upkeep_) upkeep.service().start();
     for (auto* service : component_->services()) service->start();
     if (retention_->has_work()) retention_->service().start();
@@ -369,7 +373,7 @@ void BrokerCore::open_services(const broker::Consumers& consumers) try {
     }
     for (const auto& [name, subscribers] : with_keys)
         key_upkeep_.emplace_back(runtime_, poll_of(name), subscribers);
-    schedules_.open(
+    declarations_.open(
         runtime_, *database_, push_effects_of(*this), *notifier_, options_, subscriptions_, polls_,
         [this](std::string_view table) {
             const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
@@ -385,12 +389,18 @@ void BrokerCore::open_services(const broker::Consumers& consumers) try {
         });
     }
     for (auto& [name, subscribers] : by_table) try {
-            agents_.emplace_back(runtime_, poll_of(std::string(name)), std::move(subscribers));
+            const auto declarer = declarations_.declarers().find(name);
+            auto identity = declarer != declarations_.declarers().end()
+                                ? declarer->second.identity()
+                                : broker::new_identity(runtime_.timeline());
+            agents_.emplace_back(
+                runtime_, poll_of(std::string(name)), std::move(identity), std::move(subscribers));
         } catch (const Error& error) {
             throw error.at(name, "");
         }
 } catch (...) {
     agents_.clear();
+    declarations_.withdraw();
     timeouts_.clear();
     key_upkeep_.clear();
     throw;
@@ -402,6 +412,8 @@ void BrokerCore::stop_services() {
     const auto deadline = runtime::Deadline::after(std::chrono::seconds(1));
     std::vector<std::future<void>> signed_off;
     for (auto& agent : agents_) signed_off.push_back(agent.sign_off());
+    for (auto& [table, declarer] : declarations_.declarers())
+        signed_off.push_back(declarer.sign_off());
     for (auto* service : component_->services()) service->request_stop();
     bool ended = retention_->service().wait(deadline);
     for (auto& upkeep : key_upkeep_) ended = ended && upkeep.service().wait(deadline);
@@ -410,10 +422,11 @@ void BrokerCore::stop_services() {
     if (!ended) database_->set_shutdown_deadline(deadline.time());
     database_->close();
     for (auto& agent : agents_) agent.stop();
+    for (auto& [table, declarer] : declarations_.declarers()) declarer.stop();
     retention_->service().stop();
     for (auto& upkeep : key_upkeep_) upkeep.service().stop();
     for (auto* service : component_->services()) service->stop();
-    for (auto& runner : schedules_.runners()) runner.service().stop();
+    for (auto& runner : declarations_.runners()) runner.service().stop();
 }
 
 void BrokerCore::run() {
@@ -448,7 +461,7 @@ void BrokerCore::stop_and_wait() {
     for (auto& agent : agents_) agent.announce_shutdown();
     retention_->service().request_stop();
     for (auto& upkeep : key_upkeep_) upkeep.service().request_stop();
-    for (auto& runner : schedules_.runners()) runner.service().request_stop();
+    for (auto& runner : declarations_.runners()) runner.service().request_stop();
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
     options_.observer->on({.kind = Event::Kind::stopping});
     const auto deadline = runtime::Deadline::after(std::min(options_.grace, max_grace));
@@ -497,7 +510,7 @@ bool BrokerCore::catch_up(runtime::Deadline deadline) {
 
 std::vector<runtime::Time> BrokerCore::next_scheduled_runs() {
     std::vector<runtime::Time> times;
-    for (const auto& runner : schedules_.runners()) times.push_back(runner.next_run());
+    for (const auto& runner : declarations_.runners()) times.push_back(runner.next_run());
     return times;
 }
 

@@ -1,7 +1,7 @@
 // The implementation of rowq::Broker. Owns the database and starts and stops the subscriptions.
 #pragma once
 
-#include "engine/broker/broker_schedules.hpp"
+#include "engine/broker/broker_declarations.hpp"
 #include "engine/broker/key_upkeep.hpp"
 #include "engine/broker/retention.hpp"
 #include "engine/broker/table_agent.hpp"
@@ -27,6 +27,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 namespace rowq::detail {
@@ -62,7 +63,7 @@ public:
     BrokerCore& operator=(const BrokerCore&) = delete;
 
     void add(consume::SubscriptionConfig config);
-    void declare(TableSpec table, Schedule schedule);
+    void declare(const TableSpec& table, const std::variant<Schedule, Limit>& declaration);
     void check();
     void start();
     void run();
@@ -95,7 +96,7 @@ public:
         component_ = std::move(component);
     }
     [[nodiscard]] const runtime::Runtime& shared_runtime() const noexcept { return runtime_; }
-    // For a table with a subscription or a declared schedule.
+    // For a table with a subscription or a declaration.
     [[nodiscard]] const auto& poll_of(const std::string& table) const { return polls_.at(table); }
     [[nodiscard]] bool has_control_tables(std::string_view table) const; // after start()
     void add_held_connections(std::size_t count);
@@ -152,7 +153,7 @@ private:
     std::optional<broker::WakeRouter> router_;                       // set before started_
     std::list<broker::TableAgent> agents_;                           // set before started_
     control::TablePolls polls_;
-    broker::BrokerSchedules schedules_;
+    broker::BrokerDeclarations declarations_;
     std::list<runtime::Service> timeouts_;
     std::list<broker::KeyUpkeep> key_upkeep_;
     std::optional<broker::Retention> retention_;

@@ -222,7 +222,7 @@ void KeyUpkeep::find_deferred_jobs() {
 std::int64_t KeyUpkeep::prune_windows() try {
     if (!windows_) {
         control::Schema schema(queue_.database, queue_.table.name());
-        if (schema.locate(sql::unique_keys_table) != control::TableAccess::readable) return 0;
+        if (schema.locate(sql::unique_windows_table) != control::TableAccess::readable) return 0;
         windows_.emplace(schema.statements());
     }
     const std::int64_t now = queue_.clock.now().time_since_epoch().count();

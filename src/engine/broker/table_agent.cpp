@@ -1,11 +1,10 @@
 #include "engine/broker/table_agent.hpp"
 
 #include "engine/control/heartbeat.hpp"
+#include "engine/control/installation.hpp"
 #include "engine/control/job_canceller.hpp"
 #include "engine/control/registration.hpp"
-#include "foundation/base/uuid.hpp"
 #include "foundation/base/value_conversions.hpp"
-#include "foundation/base/worker_name.hpp"
 #include "storage/query/bind.hpp"
 #include "storage/sql/dialect.hpp"
 #include "storage/sql/text.hpp"
@@ -45,52 +44,7 @@ std::string QueueNames::Collation::folded(std::string_view name) const {
     return ignores_case ? sql::lower(name) : std::string(name);
 }
 
-LimitAgent::LimitAgent(
-    std::span<consume::Consumer* const> consumers, db::RunOptions limits, QueueNames& names)
-    : consumers_(consumers),
-      names_(names),
-      store_(consumers.front()->queue().database, consumers.front()->queue().table.name(), limits) {
-}
-
-// The tables of limits are newer than the others, so they may be missing or lack privileges.
-control::Directives LimitAgent::read_with_directives(
-    control::SharedState& shared, control::PolledRead& polled, Time now) {
-    if (!available_ && now >= next_search_) {
-        const auto access = store_.locate();
-        available_ = access == control::TableAccess::readable;
-        if (access == control::TableAccess::denied) warn_about_privileges();
-        next_search_ = now + search_interval;
-    }
-    if (!available_) {
-        set_problems(
-            {{"limits_unreadable",
-              "cannot read rowq_limits, and so ignores new limits: run \"rowq migrate\", or " +
-                  store_.grants()}});
-        return shared.directives(nullptr, &polled);
-    }
-    bool denied = false;
-    try {
-        auto directives = shared.directives(store_.statements().get(), &polled);
-        apply(directives.limits);
-        return directives;
-    } catch (const Error& error) {
-        if (!control::is_unavailable(error)) throw;
-        denied = error.cause() == ErrorCause::permission_denied;
-    }
-    available_ = false;
-    auto directives = shared.directives(nullptr, &polled);
-    if (denied) warn_about_privileges();
-    return directives;
-}
-
-void LimitAgent::warn_about_privileges() {
-    if (std::exchange(warned_, true)) return;
-    consumers_.front()->reporter().warn(
-        "the database user may not read rowq's limits, so this process ignores new ones: " +
-        store_.grants());
-}
-
-void LimitAgent::apply(std::span<const Limit> limits) {
+void LimitAgent::apply(std::span<const Limit> limits, const control::LimitStore& store) {
     problem_.reset();
     std::vector<WorkerProblem> problems;
     for (auto* consumer : consumers_) {
@@ -104,7 +58,7 @@ void LimitAgent::apply(std::span<const Limit> limits) {
         }
         for (const auto& name : selected.closed_queues)
             problems.push_back({"limit_unenforceable", selected.problem, name});
-        if (!consumer->set_limits(selected, store_.statements())) continue;
+        if (!consumer->set_limits(selected, store.statements())) continue;
         if (!selected.closed_queues.empty())
             consumer->reporter().warn(selected.problem + "; until then, that queue's jobs wait");
         if (std::ranges::none_of(selected.all, &Limit::per_partition_key) || !queue.key_plans)
@@ -113,10 +67,6 @@ void LimitAgent::apply(std::span<const Limit> limits) {
         if (const auto& advice = queue.key_plans.value().index_advice; !advice.empty())
             consumer->reporter().warn(advice);
     }
-    set_problems(std::move(problems));
-}
-
-void LimitAgent::set_problems(std::vector<WorkerProblem> problems) {
     const std::lock_guard lock(problems_mutex_);
     problems_ = std::move(problems);
 }
@@ -214,16 +164,12 @@ void add_subscription(WorkerInfo& worker, const consume::Consumer& consumer) {
 
 TableAgent::TableAgent(
     const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
-    std::vector<consume::Consumer*> consumers)
+    WorkerInfo identity, std::vector<consume::Consumer*> consumers)
     : consumers_(std::move(consumers)),
       probe_(with_queue_column(consumers_)),
       statement_limits_(agent_limits(queue_.database)),
       directives_(poll),
-      identity_{
-          .id = format_uuid(as_chars(generate_uuid())),
-          .name = worker_name(),
-          .version = std::string(version()),
-          .started_at = as_wall_time(started_at_)},
+      identity_(std::move(identity)),
       policies_(poll),
       lease_(poll, identity_.id, maintenance_settings(consumers_)),
       reading_(
@@ -265,7 +211,7 @@ TableAgent::TableAgent(
           return runtime::never;
       }) {
     for (auto* consumer : consumers_) consumer->supervisor().watch(requests_);
-    read_directives(started_at_);
+    read_directives(queue_.timeline.now());
     limits_.check_enforceable();
 }
 
@@ -293,13 +239,13 @@ void TableAgent::stop() noexcept {
 
 void TableAgent::read_directives(Time now) try {
     if (start_ != Start::done && waits_for_restore()) return;
-    if (!available_ && now >= next_search_) {
-        // Reading reports a missing privilege.
-        available_ = shared_.locate() != control::TableAccess::missing;
+    if (access_ == control::TableAccess::missing && now >= next_search_) {
+        access_ = shared_.locate();
         next_search_ = now + search_interval;
     }
-    if (!available_) return;
-    auto directives = limits_.read_with_directives(shared_, directives_, now);
+    if (access_ == control::TableAccess::missing) return; // reading reports a missing privilege
+    auto directives = shared_.directives(&directives_);
+    limits_.apply(directives.limits, shared_.limit_store());
     lease_.observe(std::move(directives.leases), directives_.asked_at());
     recorder_.configure(shared_.schema().statements(), directives.history);
     const bool has_requests = !directives.requests.empty();
@@ -315,14 +261,28 @@ void TableAgent::read_directives(Time now) try {
     heartbeats_.wake();
 } catch (const Error& error) {
     if (!control::is_unavailable(error)) throw;
-    available_ = false;
+    lose_control_tables(error);
+}
+
+// A user who may read only some of the tables lacks a grant, as after a migration that has added one.
+// Starting regardless would ignore the pauses and limits that the user is meant to obey.
+void TableAgent::lose_control_tables(const Error& error) {
+    const bool may_read_pauses =
+        std::exchange(access_, control::TableAccess::missing) == control::TableAccess::readable;
     requests_->set_tables(nullptr);
     if (error.cause() == ErrorCause::permission_denied) {
+        if (may_read_pauses && !has_directives_)
+            throw Error(
+                ErrorCode::schema,
+                fmt::format(
+                    "the database user may read only some of rowq's control tables ({}): {}",
+                    error.text(), shared_.grants()),
+                {.cause = ErrorCause::permission_denied});
         if (!has_directives_) apply({}); // ends a wait for a restore
         return warn_once(
             "read", fmt::format(
                         "the database user may not read rowq's control tables, so this process "
-                        "ignores pause, resume and cancel: {}",
+                        "ignores pause, resume, cancel and new limits: {}",
                         shared_.grants()));
     }
     warn_once(
@@ -334,14 +294,16 @@ void TableAgent::read_directives(Time now) try {
 
 // A process that has just started has no earlier directives to keep to.
 bool TableAgent::waits_for_restore() {
-    const auto problem = shared_.incomplete_table(start_ == Start::waiting);
-    start_ = problem.empty() ? Start::done : Start::waiting;
-    if (problem.empty()) return false;
+    control::Schema schema(queue_.database, table_name());
+    const auto found = control::inspect(schema);
+    const bool waits = !found.gap.empty() && (found.exists || start_ == Start::waiting);
+    start_ = waits ? Start::waiting : Start::done;
+    if (!waits) return false;
     warn_once(
         "start", fmt::format(
-                     "the control table {}, so this process cannot know its pauses and limits, "
+                     "{}, so this process cannot know its pauses and limits, "
                      "and starts no job: finish restoring the dump, or run \"{}\"",
-                     problem, control::command_for("migrate", table_name())));
+                     found.gap, control::command_for("migrate", table_name())));
     for (auto* consumer : consumers_) consumer->set_paused(true);
     return true;
 }
@@ -525,9 +487,8 @@ TableAgent::Time TableAgent::prune(Time now) {
     if (!directives_.poll().maintains()) return pruning_.next_tick(control::sync_interval);
     next_pruning_ = pruning_.next_tick(pruning_interval) + between_polls;
     attempt("delete old heartbeats", [&](const auto& tables) { tables.prune(); });
-    attempt("delete the old usage of limits", [&](const auto&) {
-        control::LimitStore store(queue_.database, table_name(), statement_limits_);
-        if (store.locate() == control::TableAccess::readable) store.prune_usage();
+    attempt("delete the old usage of limits", [&](const auto& tables) {
+        tables.limit_store().prune_usage();
     });
     return next_pruning_;
 }

@@ -3,7 +3,6 @@
 
 #include "engine/consume/consumer.hpp"
 #include "engine/control/cancel_requests.hpp"
-#include "engine/control/limit_store.hpp"
 #include "engine/control/maintenance_lease.hpp"
 #include "engine/control/shared_state.hpp"
 #include "engine/history/pruner.hpp"
@@ -54,34 +53,21 @@ private:
 };
 
 // Passes the limits in the control tables to a broker's subscriptions to one table.
-// Limits fail closed: if they can no longer be read, the last known ones stay. Not thread safe.
+// Not thread safe.
 class LimitAgent {
 public:
-    using Time = runtime::Time;
-
     // `consumers` is not empty, and outlives the agent.
-    LimitAgent(
-        std::span<consume::Consumer* const> consumers, db::RunOptions limits, QueueNames& names);
+    LimitAgent(std::span<consume::Consumer* const> consumers, QueueNames& names)
+        : consumers_(consumers), names_(names) {}
 
-    // Reads the directives, and in the same round trip the limits, which it applies. Throws what
-    // SharedState::directives() throws.
-    [[nodiscard]] control::Directives read_with_directives(
-        control::SharedState& shared, control::PolledRead& polled, Time now);
+    void apply(std::span<const Limit> limits, const control::LimitStore& store);
     // Throws `invalid_config` if a subscription cannot enforce one of its limits.
     void check_enforceable() const;
     [[nodiscard]] std::vector<WorkerProblem> problems() const; // thread safe
 
 private:
-    void apply(std::span<const Limit> limits);
-    void warn_about_privileges();
-    void set_problems(std::vector<WorkerProblem> problems);
-
     std::span<consume::Consumer* const> consumers_;
     QueueNames& names_;
-    control::LimitStore store_;
-    bool available_ = false;
-    bool warned_ = false;
-    Time next_search_{};
     std::optional<Error> problem_;
     mutable std::mutex problems_mutex_;
     std::vector<WorkerProblem> problems_;
@@ -100,7 +86,7 @@ public:
     // `consumers` is not empty, and they outlive the agent.
     TableAgent(
         const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
-        std::vector<consume::Consumer*> consumers);
+        WorkerInfo identity, std::vector<consume::Consumer*> consumers);
     ~TableAgent() { stop(); }
     TableAgent(const TableAgent&) = delete;
     TableAgent& operator=(const TableAgent&) = delete;
@@ -125,6 +111,7 @@ private:
     // While there are no control tables, looks for them at a lower rate. The previous directives
     // stay in effect whenever they cannot be read.
     void read_directives(Time now);
+    void lose_control_tables(const Error& error);
     // Pauses the consumers and returns true while the control tables look half restored.
     [[nodiscard]] bool waits_for_restore();
     void apply(const control::Directives& directives);
@@ -153,7 +140,6 @@ private:
     const std::shared_ptr<control::CancelRequests> requests_ =
         std::make_shared<control::CancelRequests>();
     history::Recorder& recorder_ = *consumers_.front()->config().recorder;
-    Time started_at_ = queue_.timeline.now();
     std::atomic<bool> stopping_ = false;
     std::mutex warned_mutex_;
     std::set<std::string_view> warned_;
@@ -161,8 +147,8 @@ private:
     // For reading_.
     control::SharedState shared_{queue_.database, queue_.table.name(), statement_limits_};
     QueueNames queue_names_{queue_.database, probe_.config().table, statement_limits_};
-    LimitAgent limits_{consumers_, statement_limits_, queue_names_};
-    bool available_ = false;
+    LimitAgent limits_{consumers_, queue_names_};
+    control::TableAccess access_ = control::TableAccess::missing;
     bool has_directives_ = false;
     control::PolledRead directives_;
     enum class Start : std::uint8_t { unchecked, waiting, done };

@@ -107,7 +107,7 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     } catch (const Error& error) {
         if (!cannot_read_requests_.exchange(true))
             reporter_.warn(
-                "jobs are released without running until rowq_requests can be read again, because "
+                "jobs are released without running until rowq_cancel_requests can be read again, because "
                 "they may have been cancelled: " +
                 error.text());
         return Decision{.reason = Reason::no_resources};

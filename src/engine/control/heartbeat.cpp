@@ -1,8 +1,8 @@
 #include "engine/control/heartbeat.hpp"
 
-#include "engine/control/data_format.hpp"
 #include "foundation/base/json_object.hpp"
 #include "foundation/base/never_destroyed.hpp"
+#include "foundation/base/value_conversions.hpp"
 #include "model/table/description.hpp"
 
 #include <rowq/text.hpp>
@@ -126,8 +126,7 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
     put("busy", one.busy);
     put("worker_pool", one.worker_pool);
     put("paused", one.paused);
-    if (has_groups(one.order)) put("fifo_order", to_string(fifo_order_of(one.order)));
-    put("ordered_by_key", orders_by_key(one.order));
+    if (has_groups(one.order)) put("order", to_string(one.order));
     put("fair", one.fair);
     put("dead_letter", one.dead_letter);
     put("filter", one.filter);
@@ -161,9 +160,7 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
     get("busy", one.busy);
     get("worker_pool", one.worker_pool);
     get("paused", one.paused);
-    if (const auto order = parse_fifo_order(object.value("fifo_order", "")))
-        one.order =
-            object.value("ordered_by_key", false) ? key_ordering(*order) : queue_ordering(*order);
+    one.order = parse_ordering(object.value("order", "")).value_or(Ordering::none);
     get("fair", one.fair);
     get("dead_letter", one.dead_letter);
     get("filter", one.filter);
@@ -187,11 +184,14 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
 std::string encode_status(const WorkerInfo& worker) {
     json status{
         {"age_ms", age_in_ms(worker.started_at, worker.heartbeat_at)},
-        {"format", data_format},
         {"stopping", worker.stopping}};
     for (const auto& one : worker.subscriptions)
         status["subscriptions"].push_back(subscription_to_json(one, worker.heartbeat_at));
     for (const auto& one : worker.problems) status["problems"].push_back(problem_to_json(one));
+    if (!worker.declarations.empty()) {
+        status["declarations"] = worker.declarations;
+        status["declared_us"] = worker.declared_at.time_since_epoch().count();
+    }
     return status.dump(-1, ' ', true, json::error_handler_t::replace);
 }
 
@@ -199,6 +199,7 @@ void decode_status(std::string_view status, WorkerInfo& worker) {
     const auto reject = [&] {
         worker.subscriptions.clear();
         worker.problems.clear();
+        worker.declarations.clear();
         worker.error = "its status in rowq_workers is malformed, too large or nested too deeply";
     };
     worker.started_at = worker.heartbeat_at;
@@ -207,8 +208,11 @@ void decode_status(std::string_view status, WorkerInfo& worker) {
     try {
         worker.started_at = time_of_age(*object, worker.heartbeat_at);
         worker.stopping = object->value("stopping", false);
-        if (const auto format = object->find("format"); format != object->end())
-            worker.data_format = static_cast<int>(required_integer(*format, 1, INT32_MAX));
+        if (object->contains("declarations")) {
+            object->at("declarations").get_to(worker.declarations);
+            worker.declared_at = clamped_time<std::chrono::microseconds>(
+                required_integer(object->at("declared_us")));
+        }
         for (const auto& one : array_member(*object, "subscriptions"))
             worker.subscriptions.push_back(subscription_from_json(one, worker.heartbeat_at));
         for (const auto& one : array_member(*object, "problems"))

@@ -1,14 +1,12 @@
 #include "engine/control/limit_store.hpp"
 
-#include "engine/control/shared_state.hpp"
+#include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/conflict_retry.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
-#include <tuple>
 #include <utility>
 
 namespace rowq::detail::control {
@@ -43,99 +41,108 @@ void tighten(Limit& limit, const Limit& other) {
         std::min(rate.effective_burst(), other.rate->effective_burst())};
 }
 
-std::string declaration_of(const Limit& limit) {
+std::string limit_queue_problem(const TableSpec& table, const std::string& queue) {
+    if (!table.has(Role::queue))
+        return queue.empty() ? "" : "the table has no queue column: leave the queue out";
+    if (!queue.empty() && queue.size() <= sql::max_shared_queue_bytes && is_text_id(queue))
+        return "";
     return fmt::format(
-        "{} {} {}", limit.concurrency.value_or(0), limit.rate ? to_string(*limit.rate) : "0",
-        limit.rate ? limit.rate->burst.value_or(0) : 0);
+        "a limit needs the name of its queue, as UTF-8 text of 1 to {} bytes",
+        sql::max_shared_queue_bytes);
+}
+
+std::string limit_problem(const TableSpec& table, const Limit& limit) {
+    const auto in_range = [](std::int64_t number) { return number >= 1 && number <= max_limit; };
+    const Rate rate = limit.rate.value_or(Rate{});
+    if (!limit.concurrency && !limit.rate) return "a limit needs a concurrency, a rate or both";
+    if (!in_range(limit.concurrency.value_or(1)) || !in_range(rate.jobs) ||
+        !in_range(rate.burst.value_or(1)))
+        return fmt::format(
+            "a limit's concurrency, rate and burst must be from 1 to {}; to start no jobs, pause "
+            "the queue",
+            max_limit);
+    if (rate.period.count() < 1 || rate.period > max_rate_period)
+        return "the period of a rate must be between 1 ms and 31 days";
+    if (limit.per_partition_key && !table.has(Role::partition_key))
+        return "a limit per key needs a partition key: add one to the table's description";
+    return limit_queue_problem(table, limit.queue);
+}
+
+void reject_limit(const TableSpec& table, const std::string& problem) {
+    if (!problem.empty()) throw Error(ErrorCode::invalid_config, problem).at(table.name(), "");
 }
 
 Value integer_or_null(std::optional<std::int64_t> number) {
     return number ? Value{*number} : Value{};
 }
 
+db::Call limit_call(const db::Query& query, const Limit& limit, Value declaration) {
+    const auto& rate = limit.rate;
+    return db::make_call(
+        query, {limit.queue, std::int64_t{limit.per_partition_key},
+                integer_or_null(limit.concurrency), rate ? Value{rate->jobs} : Value{},
+                rate ? Value{std::int64_t{rate->period.count()}} : Value{},
+                rate ? integer_or_null(rate->burst) : Value{}, std::move(declaration)});
+}
+
 } // namespace
 
-std::vector<Limit> decode_limits(const db::Result& rows) {
-    std::vector<Limit> limits;
-    for (std::size_t row = 0; row < rows.rows(); ++row) limits.push_back(decode_limit(rows, row));
-    std::erase_if(limits, [](const Limit& limit) { return !limit.concurrency && !limit.rate; });
-    std::sort(limits.begin(), limits.end(), [](const Limit& a, const Limit& b) {
-        return std::tie(a.queue, a.per_partition_key) < std::tie(b.queue, b.per_partition_key);
-    });
-    // Rows describe the same limit only if one has an invalid `per_partition_key`.
-    std::vector<Limit> merged;
-    for (auto& limit : limits) {
-        if (!merged.empty() && merged.back().queue == limit.queue &&
-            merged.back().per_partition_key == limit.per_partition_key)
-            tighten(merged.back(), limit);
-        else
-            merged.push_back(std::move(limit));
+std::int64_t decode_changed_time(const Value& value) {
+    const auto time = as_integer(value).value_or(0);
+    return time > max_stored_milliseconds ? 0 : time;
+}
+
+KnownLimits::Rows decode_limits(const db::Result& rows) {
+    KnownLimits::Rows limits;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        auto limit = decode_limit(rows, i);
+        auto& row = limits[{limit.queue, limit.per_partition_key}];
+        // Two rows describe the same limit only if one has an invalid `per_partition_key`.
+        if (row.restriction) tighten(limit, *row.restriction);
+        if (limit.concurrency || limit.rate) row.restriction = std::move(limit);
+        row.changed_ms = decode_changed_time(rows.at(i, 7));
     }
-    return merged;
+    return limits;
 }
 
-LimitStore::LimitStore(db::Database& database, std::string_view job_table, db::RunOptions limits)
-    : database_(database), limits_(limits), schema_(database, job_table) {}
-
-TableAccess LimitStore::locate() {
-    const auto access = schema_.locate(sql::limits_table); // created after the table of usage
-    if (access != TableAccess::missing)
-        sql_ = std::make_shared<const sql::LimitSql>(schema_.statements());
-    return access;
+void check_limit_queue(const TableSpec& table, const std::string& queue) {
+    reject_limit(table, limit_queue_problem(table, queue));
 }
 
-void LimitStore::require() {
-    const auto access = locate();
-    schema_.require(access, "a limit", grants());
+void check_limit(const TableSpec& table, const Limit& limit) {
+    reject_limit(table, limit_problem(table, limit));
 }
 
-std::vector<Limit> LimitStore::list() { return decode_limits(read_rows()); }
-
-void LimitStore::set(const Limit& limit) { store(limit, Null{}); }
-
-bool LimitStore::declare(const Limit& limit) {
-    const auto declaration = declaration_of(limit);
-    const auto rows = read_rows();
-    for (std::size_t row = 0; row < rows.rows(); ++row) {
-        const auto stored = decode_limit(rows, row);
-        if (stored.queue == limit.queue && stored.per_partition_key == limit.per_partition_key &&
-            as_text(rows.at(row, 6)) == declaration)
-            return false;
-    }
-    store(limit, declaration);
-    return true;
+std::string digest_of(const Limit& limit) {
+    const auto rate = limit.rate.value_or(Rate{0, {}});
+    const auto values = fmt::format(
+        "{} {} {} {}", limit.concurrency.value_or(0), rate.jobs, rate.period.count(),
+        rate.burst.value_or(0));
+    return fmt::format("{:x}", claim::lock_number({values}));
 }
 
-bool LimitStore::remove(const std::string& queue, bool per_partition_key) {
-    return change(
-               {queue, per_partition_key},
-               db::make_call(sql_->delete_limit, {queue, std::int64_t{per_partition_key}})) > 0;
+void LimitStore::set(const Limit& limit) const {
+    write({limit_call(sql_->upsert_limit, limit, Null())});
 }
 
-void LimitStore::prune_usage() { write(std::array{db::make_call(sql_->prune_usage)}); }
-
-db::Result LimitStore::read_rows() {
-    const db::Call call{&sql_->select_limits, {}};
-    return std::move(database_.read({&call, 1}, limits_).front());
+void LimitStore::declare(const Limit& limit) const {
+    const auto digest = digest_of(limit);
+    write(
+        {limit_call(sql_->insert_limit, limit, digest),
+         limit_call(sql_->update_declared_limit, limit, digest)});
 }
 
-void LimitStore::store(const Limit& limit, Value declaration) {
-    const auto& rate = limit.rate;
-    change(
-        limit, db::make_call(
-                   sql_->upsert_limit,
-                   {limit.queue, std::int64_t{limit.per_partition_key},
-                    integer_or_null(limit.concurrency), rate ? Value{rate->jobs} : Value{},
-                    rate ? Value{std::int64_t{rate->period.count()}} : Value{},
-                    rate ? integer_or_null(rate->burst) : Value{}, std::move(declaration)}));
+bool LimitStore::end_override(const std::string& queue, bool per_partition_key) const {
+    return write({db::make_call(sql_->end_override, {queue, std::int64_t{per_partition_key}})}) > 0;
 }
 
-std::int64_t LimitStore::change(const Limit& limit, db::Call call) {
-    const sql::SharedStateSql shared(schema_.statements());
-    return write(std::array{record_limit(shared, limit), std::move(call)});
+void LimitStore::remove(const std::string& queue, bool per_partition_key) const {
+    write({limit_call(sql_->upsert_limit, {queue, per_partition_key}, std::string())});
 }
 
-std::int64_t LimitStore::write(std::span<const db::Call> calls) {
+void LimitStore::prune_usage() const { write({db::make_call(sql_->prune_usage)}); }
+
+std::int64_t LimitStore::write(const std::vector<db::Call>& calls) const {
     return db::retry_on_conflict(
         nullptr, [&] { return database_.write(calls, limits_).back().affected; });
 }

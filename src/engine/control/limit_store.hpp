@@ -1,6 +1,7 @@
 // Reads and writes the limits of one job table in the control tables.
 #pragma once
 
+#include "engine/control/last_known.hpp"
 #include "engine/control/schema.hpp"
 #include "storage/sql/control/limits.hpp"
 
@@ -13,45 +14,50 @@
 
 namespace rowq::detail::control {
 
-// Decodes the result of LimitSql::select_limits, in the order of queue and `per_partition_key`. Values that
-// are out of range, as after an edit with SQL, become the nearest valid ones. Those that are not
-// integers become the strictest valid ones, so that a damaged row never lifts a limit.
-[[nodiscard]] std::vector<Limit> decode_limits(const db::Result& rows);
+using KnownLimits =
+    LastKnown<std::pair<std::string, bool>, Limit>; // by queue and per_partition_key
 
-// Not thread safe. All methods throw Error if the database fails or refuses.
+// Reads a column changed_ms. A damaged value counts as 0, and the next change resets it.
+[[nodiscard]] std::int64_t decode_changed_time(const Value& value);
+
+// Decodes the result of LimitSql::select_limits. Values that are out of range, as after an edit with SQL,
+// become the nearest valid ones. Those that are not integers become the strictest valid ones, so that a
+// damaged row never lifts a limit.
+[[nodiscard]] KnownLimits::Rows decode_limits(const db::Result& rows);
+
+// Both throw `invalid_config` for a mistake.
+void check_limit_queue(const TableSpec& table, const std::string& queue);
+void check_limit(const TableSpec& table, const Limit& limit);
+
+[[nodiscard]] std::string digest_of(const Limit& limit); // see declarations.hpp
+
+// Changes limits. Thread safe. All methods throw Error if the database fails or refuses.
 class LimitStore {
 public:
-    // Does not connect. `limits` apply to every statement.
-    LimitStore(db::Database& database, std::string_view job_table, db::RunOptions limits);
+    // `limits` apply to every statement.
+    LimitStore(
+        db::Database& database, std::shared_ptr<const sql::LimitSql> statements,
+        db::RunOptions limits)
+        : database_(database), sql_(std::move(statements)), limits_(limits) {}
 
-    // Looks for the tables of limits. The other methods require that they were found.
-    [[nodiscard]] TableAccess locate();
-    // Calls locate(), and throws `schema` with a hint unless the tables are readable.
-    void require();
-    // The GRANT statements that a worker needs, without the user.
-    [[nodiscard]] std::string grants() const { return schema_.statements().grant_limits(); }
     [[nodiscard]] const std::shared_ptr<const sql::LimitSql>& statements() const noexcept {
         return sql_;
     }
 
-    [[nodiscard]] std::vector<Limit> list();
-    void set(const Limit& limit);
-    // Like set(), unless the limit exists and was last declared with these values.
-    bool declare(const Limit& limit);
-    bool remove(const std::string& queue, bool per_partition_key);
-    void prune_usage();
+    void set(const Limit& limit) const;     // for an operator
+    void declare(const Limit& limit) const; // keeps an operator's setting
+    // Leaves the limit to its declarers. Returns false unless an operator has set it.
+    [[nodiscard]] bool end_override(const std::string& queue, bool per_partition_key) const;
+    void remove(const std::string& queue, bool per_partition_key) const;
+    void prune_usage() const;
 
 private:
-    [[nodiscard]] db::Result read_rows();
-    void store(const Limit& limit, Value declaration);
-    // Commits `call` together with the record of `limit`, and returns the number of changed rows.
-    std::int64_t change(const Limit& limit, db::Call call);
-    std::int64_t write(std::span<const db::Call> calls);
+    // Commits the calls together, and returns the number of rows that the last one changed.
+    std::int64_t write(const std::vector<db::Call>& calls) const;
 
     db::Database& database_;
-    db::RunOptions limits_;
-    Schema schema_;
     std::shared_ptr<const sql::LimitSql> sql_;
+    db::RunOptions limits_;
 };
 
 } // namespace rowq::detail::control

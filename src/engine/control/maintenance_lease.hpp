@@ -22,9 +22,10 @@ public:
 
     // `poll` passes the result on to the services. `settings` is any text that differs between processes
     // with different work.
-    MaintenanceLease(
-        std::shared_ptr<TablePoll> poll, const std::string& worker_id, std::string settings)
-        : poll_(std::move(poll)), own_prefix_("zm" + worker_id), settings_(std::move(settings)) {}
+    MaintenanceLease(std::shared_ptr<TablePoll> poll, std::string worker_id, std::string settings)
+        : poll_(std::move(poll)),
+          own_prefix_(std::move(worker_id)),
+          settings_(std::move(settings)) {}
 
     // Call with each reading of the directives.
     void observe(std::vector<MaintenanceLeaseRow> live, Time read_at);

@@ -2,7 +2,6 @@
 
 #include "engine/preflight/role_checks.hpp"
 #include "foundation/base/value_conversions.hpp"
-#include "storage/sql/schema/create_table.hpp"
 
 #include <fmt/format.h>
 
@@ -16,24 +15,12 @@ namespace {
     throw Error(ErrorCode::schema, text).at(schema.job_table(), "");
 }
 
-// Whether the rows of select_registration() hold more than a format mark.
-bool has_settings(const db::Result& rows) {
-    return rows.rows() > 0 && as_text(rows.at(0, 0)) != sql::format_mark;
-}
-
 Lookup decode_registration(const db::Result& rows, const std::string& job_table) {
-    if (!has_settings(rows)) return {};
-    const bool allows_overlap = as_text(rows.at(0, 2)) == to_string(Ordering::none);
-    const bool has_new_key_column = as_text(rows.at(0, 2)) == sql::new_key_column_mark;
-    const auto order = allows_overlap || has_new_key_column ? std::nullopt : as_text(rows.at(0, 2));
+    if (rows.rows() == 0) return {};
+    const auto order = as_text(rows.at(0, 2));
     Registration found{
         as_text(rows.at(0, 0)).value_or(""), as_text(rows.at(0, 1)).value_or(""),
         parse_ordering(order.value_or(""))};
-    if (const auto of_queues = parse_fifo_order(order.value_or("")))
-        found.order = queue_ordering(*of_queues);
-    const bool has_mark = found.claim.ends_with(sql::format_mark);
-    if (has_mark || found.claim.ends_with(sql::previous_format_mark))
-        found.claim.resize(found.claim.rfind('+'));
     const auto strategy = parse_claim(found.claim);
     const bool advisory = strategy == ClaimStrategy::advisory;
     if (!strategy || advisory == found.lock_key.empty() ||
@@ -45,11 +32,7 @@ Lookup decode_registration(const db::Result& rows, const std::string& job_table)
                 "support: upgrade rowq, or run \"{} --delete\"",
                 sql::registrations_table, command_for("register", job_table)))
             .at(job_table, "");
-    return {
-        .registration = found,
-        .allows_overlap = allows_overlap,
-        .has_new_key_column = has_new_key_column,
-        .has_format_mark = has_mark};
+    return {.registration = found};
 }
 
 Lookup read_registration(Schema& schema) {
@@ -118,10 +101,8 @@ Lookup look_up_registration(
     const std::function<db::Result(const std::string&)>& read) {
     return unless_denied([&]() -> Lookup {
         sql::ControlSql statements(kind, job_table);
-        const auto found = read(statements.locate(sql::registrations_table));
-        const auto readable = as_bool(found.at(0, 1));
-        if (readable != true) return {.denied = readable.has_value()};
-        statements.set_schema(as_text(found.at(0, 0)).value_or(""));
+        const auto access = locate(statements, job_table, sql::registrations_table, read);
+        if (access != TableAccess::readable) return {.denied = access == TableAccess::denied};
         return decode_registration(read(statements.select_registration()), job_table);
     });
 }
@@ -160,29 +141,15 @@ void register_table(Schema& schema, const TableSpec& table, const RegisterOption
                 "registering a table needs rowq's control tables: run \"{}\", or call rowq::migrate()",
                 command_for("migrate", table.name())));
     const auto& statements = schema.statements();
-    // A registration that is being replaced may be damaged, so it is not decoded.
-    const auto before = schema.read(statements.select_registration());
-    const bool allows_overlap =
-        table.has_chosen_ordering()
-            ? table.ordering() == Ordering::none
-            : has_settings(before) && as_text(before.at(0, 2)) == to_string(Ordering::none);
-    if (options.replace || !has_settings(before)) {
-        for (const auto& one :
-             statements.write_registration(registration_of(table), options.replace))
-            schema.write(one);
-    }
+    if (options.replace || !read_registration(schema).registration)
+        schema.write(statements.write_registration(registration_of(table), options.replace));
     // Of several concurrent registrations, the first insert wins.
     require_no_conflict(schema, table);
-    const auto stored = read_registration(schema);
-    if (!stored.has_format_mark) schema.write(statements.mark_registration());
-    if (allows_overlap && !stored.allows_overlap) schema.write(statements.register_no_order());
 }
 
 bool unregister_table(Schema& schema) {
     if (schema.locate(sql::registrations_table) == TableAccess::missing) return false;
-    const bool was_registered =
-        has_settings(schema.read(schema.statements().select_registration()));
-    return schema.write(schema.statements().delete_registration()) > 0 && was_registered;
+    return schema.write(schema.statements().delete_registration()) > 0;
 }
 
 void prepare_for_creation(Schema& schema, const TableSpec& table) {
@@ -234,26 +201,6 @@ preflight::Findings RegistrationCheck::check(const TableSpec& table) {
         fmt::format(
             "to require it in every queue, run \"{}\"", replace_command(table.name(), wanted)),
         Severity::warning}};
-}
-
-preflight::Findings RegistrationCheck::check_order_is_chosen(
-    const TableSpec& table, const sql::Catalog& catalog) const {
-    if (!table.keyed() || table.has_chosen_ordering() || table.fair() || table.only_job() ||
-        tables_.at(table.name()).stored.allows_overlap || sql::never_ordered_keys(table, catalog))
-        return {};
-    if (tables_.at(table.name()).stored.has_new_key_column &&
-        table.column(Role::partition_key) == "partition_key")
-        return {};
-    auto unordered = registration_of(table);
-    unordered.order = Ordering::none;
-    return {preflight::Finding{
-        ErrorCode::invalid_config,
-        "the table has a partition key but no order, and since rowq 0.11 the jobs of a key no longer run one at a time by default",
-        fmt::format(
-            "set the order of the table or subscription (--order) to key or key-relaxed to run them in "
-            "order, or to none to run them side by side; with none, a lock key or \"rowq limit "
-            "--per-partition-key --concurrency 1\" keeps them apart. To choose none for all workers, run \"{}\"",
-            replace_command(table.name(), unordered))}};
 }
 
 } // namespace rowq::detail::control

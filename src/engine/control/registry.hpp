@@ -22,10 +22,7 @@ bool unregister_table(Schema& schema);
 
 struct Lookup {
     std::optional<Registration> registration = {};
-    bool denied = false;             // the control tables exist, but the user may not read them
-    bool allows_overlap = false;     // the order `none` was chosen for the table
-    bool has_new_key_column = false; // see sql::new_key_column_mark
-    bool has_format_mark = false;
+    bool denied = false; // the control tables exist, but the user may not read them
 };
 // Like find_registration(), but a missing privilege is no error: control tables are optional.
 [[nodiscard]] Lookup look_up_registration(Schema& schema);
@@ -55,11 +52,6 @@ public:
 
     // Returns an error for a conflict. Each warning is returned once per table.
     [[nodiscard]] preflight::Findings check(const TableSpec& table);
-    // rowq 0.10 ran the jobs of a partition key one at a time by default, and applications may rely on
-    // that. So this returns an error if they would overlap although nobody has chosen so. `table` is
-    // that of an open queue. Call check() first.
-    [[nodiscard]] preflight::Findings check_order_is_chosen(
-        const TableSpec& table, const sql::Catalog& catalog) const;
 
 private:
     struct Known {

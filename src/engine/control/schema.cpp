@@ -3,17 +3,32 @@
 #include "engine/control/registration.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "foundation/runtime/deadline.hpp"
-#include "storage/sql/postgres/citus.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
-#include <set>
 
 namespace rowq::detail::control {
 
 using namespace std::chrono_literals;
+
+TableAccess locate(
+    sql::ControlSql& statements, const std::string& job_table, std::string_view control_table,
+    const std::function<db::Result(const std::string&)>& read) {
+    const auto found = read(statements.locate(control_table));
+    statements.set_schema(as_text(found.at(0, 0)).value_or(""));
+    if (!std::holds_alternative<Null>(found.at(0, 2)))
+        throw Error(
+            ErrorCode::invalid_config,
+            fmt::format(
+                "the control tables are those of rowq 0.11 or earlier: stop the workers of that version, and run \"{}\"",
+                command_for("migrate", job_table)),
+            {.table = job_table});
+    const auto readable = as_bool(found.at(0, 1));
+    if (!readable) return TableAccess::missing;
+    return *readable ? TableAccess::readable : TableAccess::denied;
+}
 
 Schema::Schema(
     db::Database& database, std::string_view job_table, std::chrono::milliseconds lock_timeout)
@@ -25,12 +40,16 @@ Schema::Schema(
         throw Error(ErrorCode::invalid_config, "the lock timeout must be between 1 ms and 24 h");
 }
 
-TableAccess Schema::locate(std::string_view control_table) {
-    const auto found = read(statements_.locate(control_table));
+bool Schema::has_tables_of_0_11() {
+    const auto found = read(statements_.locate(sql::migrations_table));
     statements_.set_schema(as_text(found.at(0, 0)).value_or(""));
-    const auto readable = as_bool(found.at(0, 1));
-    if (!readable) return TableAccess::missing;
-    return *readable ? TableAccess::readable : TableAccess::denied;
+    return !std::holds_alternative<Null>(found.at(0, 2));
+}
+
+TableAccess Schema::locate(std::string_view control_table) {
+    return control::locate(statements_, job_table_, control_table, [this](const std::string& text) {
+        return read(text);
+    });
 }
 
 void Schema::require(TableAccess access, std::string_view feature, std::string_view grants) const {
@@ -39,7 +58,7 @@ void Schema::require(TableAccess access, std::string_view feature, std::string_v
         access == TableAccess::denied
             ? fmt::format("{} needs privileges on rowq's control tables: {}", feature, grants)
             : fmt::format(
-                  "{} needs rowq's control tables, which are missing, outdated or hidden from this "
+                  "{} needs rowq's control tables, which are missing or hidden from this "
                   "user: run \"{}\", or call rowq::migrate()",
                   feature, command_for("migrate", job_table_));
     const auto cause =
@@ -60,26 +79,35 @@ sql::Catalog Schema::job_table_catalog() {
     return sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns);
 }
 
-db::Result Schema::read(const std::string& statement) try {
+sql::Catalog Schema::catalog_of(std::string_view table) {
+    const auto& schema = statements_.schema();
+    const auto name = fmt::format("{}{}{}", schema, schema.empty() ? "" : ".", table);
+    return Schema(database_, name, lock_timeout_).job_table_catalog();
+}
+
+db::Result Schema::read(const std::string& statement, std::vector<Value> parameters) try {
     const db::Query query(statement);
-    return std::move(
-        database_.read(std::array{db::Call{&query, {}}}, database_.lock_limits(lock_timeout_))
-            .back());
+    return std::move(database_
+                         .read(
+                             std::array{db::Call{&query, std::move(parameters)}},
+                             database_.lock_limits(lock_timeout_))
+                         .back());
 } catch (const Error& error) {
     throw explained(error);
 }
 
+std::int64_t Schema::write(const std::string& statement) {
+    const db::Query query(statement);
+    return write(std::array{db::make_call(query)});
+}
+
 // Concurrent attempts to create a table can collide in the server's catalog. The loser retries and
 // finds that the table exists.
-std::int64_t Schema::write(const std::string& statement) {
+std::int64_t Schema::write(std::span<const db::Call> calls) {
     constexpr int max_attempts = 20;
-    const db::Query query(statement);
     for (int attempt = 1;; ++attempt) {
         try {
-            return database_
-                .write(std::array{db::Call{&query, {}}}, database_.lock_limits(lock_timeout_))
-                .back()
-                .affected;
+            return database_.write(calls, database_.lock_limits(lock_timeout_)).back().affected;
         } catch (const Error& error) {
             const auto cause = error.cause();
             const bool transient = cause == ErrorCause::duplicate ||
@@ -113,60 +141,6 @@ Error Schema::explained(const Error& error) const {
         "its transaction has ended",
         lock_timeout_.count());
     return Error(error.code(), text, error.details()).at(job_table_, "");
-}
-
-namespace {
-
-std::set<int> recorded_versions(Schema& schema) {
-    std::set<int> versions;
-    if (schema.locate(sql::migrations_table) == TableAccess::missing) return versions;
-    const auto rows = schema.read(schema.statements().select_versions());
-    for (const auto& value : rows.values)
-        versions.insert(static_cast<int>(as_integer(value).value_or(0)));
-    return versions;
-}
-
-} // namespace
-
-MigrateResult migrate(Schema& schema) try {
-    const auto recorded = recorded_versions(schema);
-    const auto steps = schema.statements().migrations();
-    MigrateResult result;
-    result.known_version = steps.back().version;
-    result.version = std::max(result.known_version, recorded.empty() ? 0 : *recorded.rbegin());
-    const auto citus = schema.citus_table();
-    if (citus && !citus->on_coordinator) { // new tables would exist on this node only
-        if (recorded.contains(result.known_version)) return result;
-        throw Error(
-            ErrorCode::invalid_config,
-            "this server is a Citus data node: migrate on the coordinator");
-    }
-    // A recorded step is repeated if its table has been dropped, and so are the steps after it.
-    auto step = std::ranges::find_if(steps, [&](const sql::Migration& one) {
-        return !recorded.contains(one.version) || schema.locate(one.table) == TableAccess::missing;
-    });
-    for (; step != steps.end(); ++step) {
-        for (const auto& statement : step->statements) schema.write(statement);
-        result.applied.push_back(step->version);
-    }
-    if (citus && (!citus->shares_control_tables || !result.applied.empty()))
-        schema.write(sql::share_control_tables_ddl(schema.job_table()));
-    return result;
-} catch (const Error& error) {
-    if (error.cause() != ErrorCause::permission_denied || error.code() == ErrorCode::connect) throw;
-    throw Error(
-        error.code(),
-        "the database user may not create or use rowq's control tables: migrate as their owner, "
-        "or give an administrator the output of \"rowq migrate --print\"",
-        error.details());
-}
-
-std::vector<std::string> migration_sql(const Schema& schema) {
-    std::vector<std::string> all;
-    if (const auto guard = schema.statements().require_job_table_schema()) all.push_back(*guard);
-    for (const auto& step : schema.statements().migrations())
-        all.insert(all.end(), step.statements.begin(), step.statements.end());
-    return all;
 }
 
 } // namespace rowq::detail::control

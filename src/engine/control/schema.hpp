@@ -9,6 +9,12 @@ namespace rowq::detail::control {
 
 enum class TableAccess : std::uint8_t { missing, denied, readable };
 
+// Looks for a control table through `read`, and points `statements` at the schema where it belongs.
+// Throws `invalid_config` if that schema has the tables of rowq 0.11.
+[[nodiscard]] TableAccess locate(
+    sql::ControlSql& statements, const std::string& job_table, std::string_view control_table,
+    const std::function<db::Result(const std::string& statement)>& read);
+
 // Each schema has its own control tables, so that all users and all spellings of a job table's name
 // lead to the same ones. No state is kept in a session, which suits transaction poolers.
 //
@@ -23,18 +29,24 @@ public:
     [[nodiscard]] const std::string& job_table() const noexcept { return job_table_; }
     [[nodiscard]] const sql::ControlSql& statements() const noexcept { return statements_; }
 
-    // Looks for a control table, and points statements() at the schema where it belongs.
+    [[nodiscard]] db::Database& database() const noexcept { return database_; }
+
+    // Both point statements() at the job table's schema. The second is like the function above.
+    [[nodiscard]] bool has_tables_of_0_11();
     [[nodiscard]] TableAccess locate(std::string_view control_table);
     // Throws `schema` unless `access` is readable. The message says how to make `feature` work.
     void require(TableAccess access, std::string_view feature, std::string_view grants) const;
 
     // The job table's columns and indexes. There are no columns if the table does not exist.
     [[nodiscard]] sql::Catalog job_table_catalog();
+    // The same for any table of the schema that has been located.
+    [[nodiscard]] sql::Catalog catalog_of(std::string_view table);
     [[nodiscard]] std::optional<preflight::CitusTable> citus_table();
 
-    [[nodiscard]] db::Result read(const std::string& statement);
+    [[nodiscard]] db::Result read(const std::string& statement, std::vector<Value> parameters = {});
     // Commits one idempotent statement, and returns the number of rows that it changed.
     std::int64_t write(const std::string& statement);
+    std::int64_t write(std::span<const db::Call> calls); // the same, in one transaction
     // Like write(), for DDL on a table that is in use. It waits for its lock in short turns, between
     // which the statements that have queued up behind it can run.
     void alter(const std::string& statement);
@@ -47,10 +59,5 @@ private:
     std::chrono::milliseconds lock_timeout_;
     sql::ControlSql statements_;
 };
-
-// Creates and upgrades the control tables. ControlSql::migrations() lists the steps.
-// See rowq::migrate() and rowq::migration_sql().
-MigrateResult migrate(Schema& schema);
-[[nodiscard]] std::vector<std::string> migration_sql(const Schema& schema);
 
 } // namespace rowq::detail::control

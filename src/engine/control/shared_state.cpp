@@ -1,8 +1,6 @@
 #include "engine/control/shared_state.hpp"
 
-#include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "engine/control/heartbeat.hpp"
-#include "engine/control/limit_store.hpp"
 #include "engine/history/settings.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/conflict_retry.hpp"
@@ -12,67 +10,18 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
-#include <set>
-#include <sstream>
-#include <tuple>
 
 namespace rowq::detail::control {
 
 namespace {
 
-// The stored names, indexed by RecordKind. The action of a record is "set " or "ended ", followed
-// by one of these.
-constexpr std::array<std::string_view, 3> record_kinds{"pause", "limit", "per-key limit"};
-
-std::string_view name_of(RecordKind kind) {
-    return record_kinds.at(static_cast<std::size_t>(kind));
-}
-
-RecordKind record_kind_of(const Limit& limit) {
-    return limit.per_partition_key ? RecordKind::per_key_limit : RecordKind::limit;
-}
-
-std::string record_action(RecordKind kind, bool has_ended) {
-    return fmt::format("{} {}", has_ended ? "ended" : "set", name_of(kind));
-}
-
-// The subject of a record is "CONCURRENCY JOBS PERIOD BURST QUEUE", with 0 for what is not set.
-db::Call write_record(
-    const sql::SharedStateSql& statements, RecordKind kind, bool has_ended, const Limit& limit) {
-    const auto rate = limit.rate.value_or(Rate{0, {}});
-    return db::make_call(
-        statements.upsert_record,
-        {fmt::format("z{}-{:x}", static_cast<int>(kind), claim::lock_number({limit.queue})),
-         record_action(kind, has_ended),
-         fmt::format(
-             "{} {} {} {} {}", limit.concurrency.value_or(0), rate.jobs, rate.period.count(),
-             rate.burst.value_or(0), limit.queue)});
-}
-
-Limit decode_record_subject(const std::string& subject) {
-    std::istringstream in(subject);
-    const auto number = [&](std::int64_t max) -> std::optional<std::int64_t> {
-        std::int64_t value = 0;
-        if (!(in >> value) || value < 1) return std::nullopt;
-        return std::min(value, max);
-    };
-    Limit limit{.concurrency = number(max_limit)};
-    const auto jobs = number(max_limit);
-    const auto period = number(max_rate_period.count());
-    const auto burst = number(max_limit);
-    if (jobs && period) limit.rate = Rate{*jobs, std::chrono::milliseconds(*period), burst};
-    std::getline(in.ignore(), limit.queue, '\0');
-    return limit;
-}
-
-std::string warning_about_missing_row(RecordKind kind, const std::string& queue) {
-    const bool is_pause = kind == RecordKind::pause;
+std::string warning_about_missing_row(
+    std::string_view what, const std::string& queue, std::string_view table,
+    std::string_view command) {
     return fmt::format(
         "the {} of {} is missing from {}, and stays in effect because nothing records its end: "
-        "unless a dump is being restored, end it with \"rowq {}\"{}, in this version of rowq",
-        name_of(kind), queue.empty() ? "the table" : "queue " + printable(queue),
-        is_pause ? sql::pauses_table : sql::limits_table, is_pause ? "resume" : "limit --delete",
+        "unless a dump is being restored, end it with \"rowq {}\"{}",
+        what, queue.empty() ? "the table" : "queue " + printable(queue), table, command,
         queue.empty() ? "" : " and its --queue");
 }
 
@@ -120,11 +69,6 @@ Counters& Counters::operator+=(const Counters& other) noexcept {
     return *this;
 }
 
-db::Call record_limit(const sql::SharedStateSql& statements, const Limit& limit) {
-    return write_record(
-        statements, record_kind_of(limit), !limit.concurrency && !limit.rate, limit);
-}
-
 bool is_outage(const Error& error) noexcept {
     const auto cause = error.cause();
     return error.retryable() || error.connection_lost() || error.code() == ErrorCode::connect ||
@@ -141,8 +85,10 @@ SharedState::SharedState(db::Database& database, std::string_view job_table, db:
     : database_(database), limits_(limits), schema_(database, job_table) {}
 
 TableAccess SharedState::locate() {
-    const auto access = schema_.locate(sql::counters_table); // migrations create it last
-    if (access != TableAccess::missing) sql_ = sql::SharedStateSql(schema_.statements());
+    const auto access = schema_.locate(sql::pauses_table);
+    if (access == TableAccess::missing) return access;
+    sql_ = sql::SharedStateSql(schema_.statements());
+    limit_sql_ = std::make_shared<const sql::LimitSql>(schema_.statements());
     return access;
 }
 
@@ -151,146 +97,75 @@ void SharedState::require(std::string_view feature) {
     schema_.require(access, feature, grants());
 }
 
-// Migrations create the tables in order, so a later table shows that the earlier ones belong there.
-std::string SharedState::incomplete_table(bool must_exist) {
-    static_cast<void>(schema_.locate(sql::pauses_table)); // finds the schema
-    const auto rows = schema_.read(schema_.statements().select_control_tables());
-    std::map<std::string, bool, std::less<>> has_key;
-    for (std::size_t i = 0; i < rows.rows(); ++i)
-        has_key[text_at(rows, i, 0)] = as_bool(rows.at(i, 1)) == true;
-    const auto is_hidden = [&](std::string_view table) { // MySQL, for lack of privileges
-        try {
-            static_cast<void>(schema_.read(schema_.statements().select_nothing_from(table)));
-            return false;
-        } catch (const Error& error) {
-            if (!is_unavailable(error)) throw;
-            return error.cause() == ErrorCause::permission_denied;
-        }
-    };
-    const auto steps = schema_.statements().migrations();
-    const auto exists = [&](const sql::Migration& step) { return has_key.contains(step.table); };
-    for (const auto table :
-         {sql::pauses_table, sql::requests_table, sql::counters_table, sql::limits_table}) {
-        if (const auto found = has_key.find(table); found != has_key.end()) {
-            if (!found->second) return fmt::format("{} has no primary key", table);
-            continue;
-        }
-        // The other three tables are only usable together.
-        const auto first = table == sql::limits_table ? table : sql::pauses_table;
-        const bool belongs =
-            must_exist ||
-            std::any_of(
-                std::ranges::find(steps, first, &sql::Migration::table), steps.end(), exists);
-        if (belongs && !is_hidden(table)) return fmt::format("{} is missing", table);
-    }
-    return {};
-}
-
-// The records are read before the limits. In the other order, a removal between the two statements
-// would look like a record that is older than the limit.
-Directives SharedState::directives(const sql::LimitSql* limits, PolledRead* polled) {
-    std::vector calls{db::make_call(sql_.select_directives)};
-    if (limits != nullptr) calls.push_back(db::make_call(limits->select_limits));
+Directives SharedState::directives(PolledRead* polled) {
+    const std::vector calls{
+        db::make_call(sql_.select_directives), db::make_call(limit_sql_->select_limits)};
     const auto results =
         polled != nullptr ? polled->read(calls, limits_) : database_.read(calls, limits_);
     const auto& rows = results.front();
     Directives found{{}, decode_requests(rows)};
-    std::map<Key, Record> records;
-    if (limits != nullptr) found.limits = decode_limits(results.back());
+    KnownPauses::Rows pauses;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
-        const auto action = text_at(rows, i, 0);
-        const auto name = text_at(rows, i, 1);
-        const auto* kind = std::ranges::find(record_kinds, action.substr(action.find(' ') + 1));
-        if (action == "pause") {
-            found.pauses.push_back(
-                {name.empty() ? std::nullopt : std::optional(name), time_at(rows, i, 3)});
-        } else if (action == "history") {
-            if (auto settings = history::decode_settings(name))
+        const auto type = text_at(rows, i, 0);
+        const auto text = text_at(rows, i, 1);
+        if (type == "pause" || type == "resume") {
+            pauses[text].changed_ms = decode_changed_time(rows.at(i, 3));
+            if (type == "pause")
+                pauses[text].restriction =
+                    Pause{text.empty() ? std::nullopt : std::optional(text), time_at(rows, i, 3)};
+        } else if (type == "history") {
+            if (auto settings = history::decode_settings(text))
                 found.history.push_back(std::move(*settings));
-        } else if (action == "maintain") {
-            found.leases.push_back({text_at(rows, i, 2), name});
-        } else if (kind != record_kinds.end()) { // a later version may add other actions
-            auto limit = decode_record_subject(name);
-            const Key key(static_cast<RecordKind>(kind - record_kinds.begin()), limit.queue);
-            limit.per_partition_key = key.first == RecordKind::per_key_limit;
-            const auto revision = integer_at(rows, i, 3); // the next write resets a damaged one
-            records[key] = {
-                revision > max_stored_milliseconds ? 0 : revision,
-                action == record_action(key.first, true)};
-            if (action == record_action(key.first, false) &&
-                (key.first == RecordKind::pause || limit.concurrency || limit.rate))
-                in_effect_.try_emplace(key, InEffect{std::move(limit), time_at(rows, i, 3)});
+        } else if (type == "maintain") {
+            found.leases.push_back({text_at(rows, i, 2), text});
         }
     }
-    keep_until_ended(found, records, limits != nullptr);
+    update_pauses(pauses, found);
+    for (const auto& limit : known_limits_.update(decode_limits(results.back())))
+        found.warnings.push_back(warning_about_missing_row(
+            limit.per_partition_key ? "per-key limit" : "limit", limit.queue, sql::limits_table,
+            "limit --delete"));
+    found.limits = known_limits_.in_effect();
     return found;
 }
 
-// Adds to the pauses and limits of `found` those that lack a row but have not ended.
-void SharedState::keep_until_ended(
-    Directives& found, const std::map<Key, Record>& records, bool includes_limits) {
-    std::set<Key> with_row;
-    const auto entry = [&](const Key& key) -> InEffect& {
-        with_row.insert(key);
-        return in_effect_[key];
-    };
-    for (const auto& pause : std::exchange(found.pauses, {}))
-        entry({RecordKind::pause, pause.queue.value_or("")}).since = pause.since;
-    for (const auto& limit : std::exchange(found.limits, {}))
-        entry({record_kind_of(limit), limit.queue}).limit = limit;
-    const auto record_of = [&](const Key& key) {
-        const auto record = records.find(key);
-        return record == records.end() ? std::nullopt : std::optional(record->second);
-    };
-    for (auto next = in_effect_.begin(); next != in_effect_.end();) {
-        const auto current = next++;
-        auto& [key, one] = *current;
-        const auto& [kind, queue] = key;
-        if (kind != RecordKind::pause && !includes_limits) continue;
-        const auto own = record_of(key);
-        const auto table =
-            kind == RecordKind::pause ? record_of({RecordKind::pause, ""}) : std::nullopt;
-        const bool is_set = with_row.contains(key) || (own && !own->has_ended);
-        if (!is_set && ((own && own->revision > one.revision) ||
-                        (table && table->has_ended && table->revision > one.table_revision))) {
-            in_effect_.erase(current);
-            continue;
-        }
-        if (own) one.revision = std::max(one.revision, own->revision);
-        if (table) one.table_revision = std::max(one.table_revision, table->revision);
-        // A single absence can be a removal whose record the next reading shows.
-        one.absences = with_row.contains(key) ? 0 : std::min(one.absences + 1, 3);
-        if (one.absences == 2) found.warnings.push_back(warning_about_missing_row(kind, queue));
-        if (kind == RecordKind::pause)
-            found.pauses.push_back(
-                {queue.empty() ? std::nullopt : std::optional(queue), one.since});
-        else
-            found.limits.push_back(one.limit);
+// Resuming the whole table ends every pause, also those whose rows are gone.
+void SharedState::update_pauses(const KnownPauses::Rows& rows, Directives& found) {
+    if (const auto table = rows.find("");
+        table != rows.end() && table->second.changed_ms > table_pause_changed_ms_) {
+        table_pause_changed_ms_ = table->second.changed_ms;
+        if (!table->second.restriction) known_pauses_.end_all();
     }
-    std::ranges::sort(found.limits, {}, [](const Limit& limit) {
-        return std::tie(limit.queue, limit.per_partition_key);
-    });
+    for (const auto& lost : known_pauses_.update(rows))
+        found.warnings.push_back(warning_about_missing_row(
+            "pause", lost.queue.value_or(""), sql::pauses_table, "resume"));
+    found.pauses = known_pauses_.in_effect();
 }
 
-void SharedState::pause(const std::string& queue) {
-    write(
-        {write_record(sql_, RecordKind::pause, false, {.queue = queue}),
-         db::make_call(sql_.insert_pause, {queue})});
+void SharedState::pause(const std::string& queue) const {
+    write({db::make_call(sql_.upsert_pause, {queue, std::int64_t{1}})});
 }
 
-bool SharedState::resume(const std::string& queue) {
-    const auto record = write_record(sql_, RecordKind::pause, true, {.queue = queue});
-    if (!queue.empty()) return write({record, db::make_call(sql_.delete_pause, {queue})}) > 0;
-    return write(
-               {record,
-                db::make_call(sql_.delete_records, {record_action(RecordKind::pause, false)}),
-                db::make_call(sql_.delete_pauses)}) > 0;
+void SharedState::resume(const std::string& queue) const {
+    std::vector calls{db::make_call(sql_.upsert_pause, {queue, std::int64_t{0}})};
+    if (queue.empty()) calls.push_back(db::make_call(sql_.delete_queue_pauses));
+    write(calls);
 }
+
+DigestsBySubject SharedState::declarations(PolledRead* polled) const {
+    const auto call = db::make_call(sql_.select_declarations);
+    const auto rows = polled != nullptr ? polled->read({call}, limits_).front() : read(call);
+    DigestsBySubject stored;
+    for (std::size_t i = 0; i < rows.rows(); ++i)
+        stored[text_at(rows, i, 0) + ":" + text_at(rows, i, 1)] = text_at(rows, i, 2);
+    return stored;
+}
+
+Timestamp SharedState::now() const { return time_at(read(db::make_call(sql_.select_now)), 0, 0); }
 
 void SharedState::set_history(const HistorySettings& settings) const {
     write({db::make_call(
-        sql_.upsert_record, {fmt::format("zh-{:x}", claim::lock_number({settings.queue})),
-                             std::string("history"), history::encode_settings(settings)})});
+        sql_.upsert_history_settings, {settings.queue, history::encode_settings(settings)})});
 }
 
 void SharedState::add_request(const CancelRequest& request) {
@@ -341,7 +216,7 @@ void SharedState::sign_off(const std::string& worker_id, const CountersByQueue& 
 void SharedState::prune() const {
     write_transient(
         {db::make_call(sql_.prune_workers), db::make_call(sql_.prune_counters),
-         db::make_call(sql_.prune_records)});
+         db::make_call(sql_.prune_leases), db::make_call(sql_.prune_pauses)});
 }
 
 std::vector<WorkerInfo> SharedState::workers() {
@@ -375,10 +250,7 @@ std::map<Timestamp, Counters> SharedState::counters(
             return std::clamp<std::int64_t>(
                 integer_at(rows, i, column), 0, max_stored_milliseconds);
         };
-        const auto time = time_at(rows, i, 0);
-        const Timestamp minute = std::chrono::floor<std::chrono::minutes>(time);
-        if (time == minute) minutes[minute] += {at(1), at(2), at(3), at(4), at(5), at(6), at(7)};
-        if (time == minute + sql::drop_counter_offset) minutes[minute].dropped = at(2);
+        minutes[time_at(rows, i, 0)] = {at(1), at(2), at(3), at(4), at(5), at(6), at(7), at(8)};
     }
     return minutes;
 }
@@ -405,9 +277,7 @@ void SharedState::write_with_counters(db::Call call, const CountersByQueue& coun
     for (const auto& [queue, c] : counters) {
         calls.push_back(db::make_call(
             sql_.add_counters, {counter_key(queue), c.started, c.succeeded, c.retried, c.dead,
-                                c.waits, c.total_wait_ms, c.max_wait_ms}));
-        if (c.dropped > 0)
-            calls.push_back(db::make_call(sql_.add_drops, {counter_key(queue), c.dropped}));
+                                c.waits, c.total_wait_ms, c.max_wait_ms, c.dropped}));
     }
     write_transient(calls);
 }

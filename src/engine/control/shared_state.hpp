@@ -1,12 +1,13 @@
 // Reads and writes what the workers and operators of one job table share through the control
-// tables: pauses, cancel requests, heartbeats and counters.
+// tables: pauses, limits, cancel requests, heartbeats and counters.
 #pragma once
 
 #include "engine/claim/settle/effects.hpp"
+#include "engine/control/declarations.hpp"
+#include "engine/control/limit_store.hpp"
 #include "engine/control/schema.hpp"
 #include "engine/control/table_poll.hpp"
 #include "foundation/runtime/timeline.hpp"
-#include "storage/sql/control/limits.hpp"
 #include "storage/sql/control/shared_state.hpp"
 #include "storage/sql/states/cancel.hpp"
 
@@ -53,12 +54,6 @@ struct Directives {
     std::vector<HistorySettings> history = {};
 };
 
-enum class RecordKind : std::uint8_t { pause, limit, per_key_limit };
-
-// Returns the call that records that a limit was set or, if it has no concurrency and no rate,
-// removed. It must commit together with that change; see SharedState.
-[[nodiscard]] db::Call record_limit(const sql::SharedStateSql& statements, const Limit& limit);
-
 // What a subscription has done since it last reported; see rowq::Activity.
 struct Counters {
     std::int64_t started = 0;
@@ -80,11 +75,6 @@ using CountersByQueue = std::map<std::string, Counters>;
 // Whether the error comes from an outage, a failover, a lock or the shutdown, and so needs no remedy.
 [[nodiscard]] bool is_outage(const Error& error) noexcept;
 
-// Tables lose their rows while a dump is restored, so the absence of a row ends no pause or limit.
-// Each change therefore also writes a record to rowq_requests, which says that the pause or limit
-// is set, and how, or that it has ended. One that this object has read, as a row or as a record,
-// stays in effect until its row is gone and a newer record says that it has ended.
-//
 // Only the const methods may be called concurrently. All methods throw Error if the database fails or refuses.
 class SharedState {
 public:
@@ -104,16 +94,15 @@ public:
     // The GRANT statements that a worker needs, without the user.
     [[nodiscard]] std::string grants() const { return schema_.statements().grant_shared_state(); }
 
-    // Says which table of pauses, requests or limits is missing or incomplete although the other
-    // control tables show that it belongs there, or `must_exist` is set. Empty if there is none.
-    [[nodiscard]] std::string incomplete_table(bool must_exist);
-
-    // Reads the limits too, in the same round trip, if given their statements.
-    [[nodiscard]] Directives directives(
-        const sql::LimitSql* limits = nullptr, PolledRead* polled = nullptr);
+    // Includes the pauses and limits of earlier calls whose rows are gone; see LastKnown.
+    [[nodiscard]] Directives directives(PolledRead* polled = nullptr);
     // An empty queue name stands for the whole table.
-    void pause(const std::string& queue);
-    bool resume(const std::string& queue); // for the whole table, ends every pause
+    void pause(const std::string& queue) const;
+    void resume(const std::string& queue) const; // for the whole table, ends every pause
+    [[nodiscard]] LimitStore limit_store() const { return {database_, limit_sql_, limits_}; }
+    // The declarations from which the stored limits and schedules come.
+    [[nodiscard]] DigestsBySubject declarations(PolledRead* polled = nullptr) const;
+    [[nodiscard]] Timestamp now() const;                     // by the database's clock
     void set_history(const HistorySettings& settings) const; // replaces those of its queue
     void add_request(const CancelRequest& request);
     [[nodiscard]] std::vector<CancelRequest> requests() const; // reads no other table
@@ -128,7 +117,7 @@ public:
     // Both write the worker's row and add the counters, in one transaction.
     void report(const WorkerInfo& worker, const CountersByQueue& counters) const;
     void sign_off(const std::string& worker_id, const CountersByQueue& counters) const;
-    void prune() const; // deletes the rows of dead workers, and old counters and records
+    void prune() const; // deletes the rows of dead workers, and old counters, leases and pauses
 
     [[nodiscard]] std::vector<WorkerInfo> workers();
     // The minutes from `since` on in which anything was counted.
@@ -136,23 +125,9 @@ public:
         const std::optional<std::string>& queue, Timestamp since);
 
 private:
-    using Key = std::pair<RecordKind, std::string>; // with a queue
-    struct Record {
-        std::int64_t revision = 0;
-        bool has_ended = false;
-    };
-    struct InEffect {
-        Limit limit = {};     // of a limit
-        Timestamp since = {}; // of a pause
-        // The highest revisions that were read while it was in effect: of its own record, and of
-        // that for the whole table's pause, whose end ends all pauses.
-        std::int64_t revision = 0;
-        std::int64_t table_revision = 0;
-        int absences = 0; // consecutive readings without its row
-    };
+    using KnownPauses = LastKnown<std::string, Pause>; // by queue
 
-    void keep_until_ended(
-        Directives& found, const std::map<Key, Record>& records, bool includes_limits);
+    void update_pauses(const KnownPauses::Rows& rows, Directives& found);
     [[nodiscard]] db::Result read(db::Call call) const;
     // Commits the calls together, and returns the number of rows that the last one changed.
     std::int64_t write(const std::vector<db::Call>& calls) const;
@@ -164,7 +139,10 @@ private:
     db::RunOptions limits_;
     Schema schema_;
     sql::SharedStateSql sql_{schema_.statements()};
-    std::map<Key, InEffect> in_effect_;
+    std::shared_ptr<const sql::LimitSql> limit_sql_;
+    KnownPauses known_pauses_;
+    KnownLimits known_limits_;
+    std::int64_t table_pause_changed_ms_ = 0; // the latest that has been read
 };
 
 } // namespace rowq::detail::control

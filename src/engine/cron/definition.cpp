@@ -1,5 +1,6 @@
 #include "engine/cron/definition.hpp"
 
+#include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "engine/cron/timing.hpp"
 #include "foundation/base/json_object.hpp"
 #include "foundation/base/value_conversions.hpp"
@@ -7,6 +8,7 @@
 #include <rowq/error.hpp>
 #include <rowq/text.hpp>
 
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -137,13 +139,11 @@ bool read_definition_field(
     return true;
 }
 
-std::optional<Schedule> try_decode_definition(std::string_view text, bool* is_declared) try {
+std::optional<Schedule> try_decode_definition(std::string_view text) try {
     const auto object = parse_json(text);
     if (!object || !object->is_object()) return std::nullopt;
-    if (is_declared != nullptr) *is_declared = object->value("declared", false);
     Schedule schedule;
     for (auto field = object->begin(); field != object->end(); ++field) {
-        if (field.key() == "declared") continue;
         if (!read_definition_field(schedule, field.key(), field.value())) return std::nullopt;
     }
     return schedule;
@@ -187,7 +187,7 @@ void check_schedule(const Schedule& schedule) {
         "a schedule's headers and columns must not exceed 16 KiB");
 }
 
-std::string encode_definition(const Schedule& schedule, bool is_declared) {
+std::string encode_definition(const Schedule& schedule) {
     nlohmann::json object{
         {"time_zone", schedule.time_zone},
         {"queue", schedule.queue},
@@ -202,16 +202,19 @@ std::string encode_definition(const Schedule& schedule, bool is_declared) {
     if (!schedule.headers.empty()) object["headers"] = schedule.headers;
     if (schedule.partition_key) object["partition_key"] = *schedule.partition_key;
     if (!schedule.columns.empty()) object["columns"] = schedule.columns;
-    if (is_declared) object["declared"] = true;
     return object.dump();
 }
 
-Schedule decode_definition(std::string_view text, bool* is_declared) {
-    if (auto schedule = try_decode_definition(text, is_declared)) return std::move(*schedule);
+Schedule decode_definition(std::string_view text) {
+    if (auto schedule = try_decode_definition(text)) return std::move(*schedule);
     throw Error(
         ErrorCode::schema,
         "this version of rowq cannot read the schedule's definition: upgrade rowq, or add the "
         "schedule again");
+}
+
+std::string digest_of(const Schedule& schedule) {
+    return fmt::format("{:x}", claim::lock_number({encode_definition(schedule), schedule.payload}));
 }
 
 } // namespace rowq::detail::cron

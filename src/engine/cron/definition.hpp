@@ -18,11 +18,13 @@ inline constexpr const char* scheduled_at_header = "rowq_scheduled_at";
 void check_schedule(const Schedule& schedule);
 
 // Encodes all fields but the name and the payload. Requires that check_schedule() has passed.
-// `is_declared` is ScheduleInfo::declared.
-[[nodiscard]] std::string encode_definition(const Schedule& schedule, bool is_declared = false);
+[[nodiscard]] std::string encode_definition(const Schedule& schedule);
 
 // The reverse of encode_definition(). Throws `schema` if the text is damaged or has a setting that
 // this version does not know, because ignoring one could enqueue the wrong job.
-[[nodiscard]] Schedule decode_definition(std::string_view text, bool* is_declared = nullptr);
+[[nodiscard]] Schedule decode_definition(std::string_view text);
+
+// A hash of all fields but the name; see control/declarations.hpp.
+[[nodiscard]] std::string digest_of(const Schedule& schedule);
 
 } // namespace rowq::detail::cron

@@ -40,16 +40,13 @@ std::vector<Timestamp> latest_runs(
 
 } // namespace
 
-Progress::Progress(
-    const std::string& stored, const ScheduleInfo& row, std::int64_t revision, const Timing* timing,
-    Timestamp now) {
+Progress::Progress(const std::string& stored, const ScheduleInfo& row, Timestamp now) {
     // A manual run also sets the row's last run, which can thus be later than runs that are due.
     auto last = row.last_run;
     if (last && row.next_run) last = std::min(*last, *row.next_run - run_step);
 
-    std::int64_t known_revision = 0;
     std::optional<Timestamp> known_next;
-    if (!decode(stored, known_revision, known_next)) {
+    if (!decode(stored, known_next)) {
         cursor_ = since_ = decided_ = row.next_run.value_or(now);
         done_.clear();
         owed_.clear();
@@ -57,16 +54,7 @@ Progress::Progress(
         if (last) done_.push_back({*last > now + max_run_delay ? *last : Timestamp(), *last});
         return;
     }
-    if (row.next_run == known_next) return;
-    if (timing != nullptr && known_next && last >= known_next && revision > known_revision) {
-        // Each revision stands for at most one transaction that enqueued.
-        const auto changes =
-            static_cast<std::size_t>(std::min<std::int64_t>(revision - known_revision, 1'000));
-        const auto count = changes * std::min(runs_to_keep(row.schedule), max_runs_at_once);
-        record(*timing, latest_runs(*timing, *known_next, last.value(), count), now);
-        owed_.clear();
-    }
-    if (!row.next_run) return;
+    if (!row.next_run || row.next_run == known_next) return;
     cursor_ = decided_ = *row.next_run;
     if (!known_next) since_ = cursor_;
     if (!known_next || cursor_ > *known_next) return;
@@ -78,9 +66,9 @@ Progress::Progress(
 }
 
 // The text is a list of integers. Times are milliseconds since 1970, and 0 stands for none. The
-// former traits follow, where older versions of rowq ignore them.
-std::string Progress::encode(std::int64_t revision, std::optional<Timestamp> next) const {
-    auto text = fmt::format("{} {} {} {}", revision, passes_, done_.size(), owed_.size());
+// former traits follow.
+std::string Progress::encode(std::optional<Timestamp> next) const {
+    auto text = fmt::format("{} {} {}", passes_, done_.size(), owed_.size());
     const auto add = [&](Timestamp time) {
         fmt::format_to(std::back_inserter(text), " {}", time.time_since_epoch() / run_step);
     };
@@ -96,8 +84,7 @@ std::string Progress::encode(std::int64_t revision, std::optional<Timestamp> nex
     return text + traits.str();
 }
 
-bool Progress::decode(
-    const std::string& stored, std::int64_t& revision, std::optional<Timestamp>& next) {
+bool Progress::decode(const std::string& stored, std::optional<Timestamp>& next) {
     std::istringstream in(stored);
     const auto number = [&](std::int64_t max) {
         std::int64_t value = 0;
@@ -106,7 +93,6 @@ bool Progress::decode(
         return std::int64_t{0};
     };
     const auto time = [&] { return Timestamp(number(max_stored_milliseconds) * run_step); };
-    revision = number(INT64_MAX);
     passes_ = number(INT32_MAX);
     done_.resize(static_cast<std::size_t>(number(max_done_spans)));
     owed_.resize(static_cast<std::size_t>(number(max_owed_runs)));

@@ -41,14 +41,11 @@ struct JobTraits {
 // `now` is the database's time, and may jump either way between calls.
 class Progress {
 public:
-    // Reads the result of encode(), and catches up with what an older version of rowq has done to
-    // the schedule's `row` since. `stored` may be empty or damaged. `timing` is null if this
-    // process cannot read it, here and in suspend().
-    Progress(
-        const std::string& stored, const ScheduleInfo& row, std::int64_t revision,
-        const Timing* timing, Timestamp now);
-    // Takes the revision and the next run with which the row is stored.
-    [[nodiscard]] std::string encode(std::int64_t revision, std::optional<Timestamp> next) const;
+    // Reads the result of encode(), which may be empty or damaged. If plain SQL has changed the next
+    // run of the schedule's `row` since, continues from there.
+    Progress(const std::string& stored, const ScheduleInfo& row, Timestamp now);
+    // Takes the next run with which the row is stored.
+    [[nodiscard]] std::string encode(std::optional<Timestamp> next) const;
 
     [[nodiscard]] Timestamp next() const; // when take_due() has something to do
     // Whether the clock has gone back so far that take_due() must choose the next run again.
@@ -60,7 +57,8 @@ public:
     // Notes that these runs have got their jobs.
     void record(const Timing& timing, std::span<const Timestamp> runs, Timestamp now);
 
-    // Call before a pause or a change of the timing. The runs that are due stay owed.
+    // Call before a pause or a change of the timing. The runs that are due stay owed. `timing` is
+    // null if this process cannot read it.
     void suspend(const Schedule& schedule, const Timing* timing, Timestamp now);
     // Call after it. Continues with the first run after `now`.
     void restart(const Timing& timing, Timestamp now);
@@ -76,8 +74,7 @@ private:
         Timestamp last;
     };
 
-    [[nodiscard]] bool decode(
-        const std::string& stored, std::int64_t& revision, std::optional<Timestamp>& next);
+    [[nodiscard]] bool decode(const std::string& stored, std::optional<Timestamp>& next);
     [[nodiscard]] const Span* span_at(Timestamp time) const;
     [[nodiscard]] Timestamp first_run_after(const Timing& timing, Timestamp after) const;
     void rewind(const Timing& timing, Timestamp now);

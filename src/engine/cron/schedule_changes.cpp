@@ -30,7 +30,7 @@ auto until_uncontended(const Attempt& attempt) {
 
 ScheduleStore::Reading find_existing(ScheduleStore& store, const std::string& name) {
     if (is_schedule_name(name)) {
-        auto reading = store.find_to_change(name);
+        auto reading = store.find(name);
         if (!reading.found.empty()) return reading;
     }
     throw Error(ErrorCode::not_found, "there is no such schedule; \"rowq schedule ls\" lists them");
@@ -57,7 +57,7 @@ Progress progress_of(
     const StoredSchedule& stored, Timestamp now, const Schedule* suspends_for = nullptr) {
     const auto known = timing_if_known(stored);
     const Timing* timing = known ? &*known : nullptr;
-    Progress progress(stored.progress, stored.info, stored.revision, timing, now);
+    Progress progress(stored.progress, stored.info, now);
     if (suspends_for != nullptr) progress.suspend(*suspends_for, timing, now);
     return progress;
 }
@@ -77,15 +77,13 @@ bool has_foreign_definition(const StoredSchedule& stored, const Declarations& ow
 bool rename_schedule(ScheduleStore& store, const Schedule& former, const std::string& name) {
     return until_uncontended([&]() -> std::optional<bool> {
         if (!store.find(name).found.empty()) return false;
-        const auto reading = store.find_to_change(former.name);
+        const auto reading = store.find(former.name);
         if (reading.found.empty()) return false;
         const auto& stored = reading.found.front();
         if (!stored.info.declared || stored.info.schedule != former) return false;
         auto progress = progress_of(stored, reading.now);
         if (stored.info.last_job) progress.add_former_traits(job_traits(former));
-        if (!store.rename(
-                stored, name, progress.encode(stored.next_revision(), stored.info.next_run)))
-            return std::nullopt;
+        if (!store.rename(stored, name, progress.encode(stored.info.next_run))) return std::nullopt;
         return true;
     });
 }
@@ -102,7 +100,7 @@ EnqueuedRuns enqueue_runs(
     ScheduleInfo state, Progress progress, std::span<const Timestamp> runs, Timestamp now,
     bool keeps_last_job) {
     if (!runs.empty() && !keeps_last_job) progress.clear_former_traits();
-    const auto encoded = progress.encode(stored.next_revision(), state.next_run);
+    const auto encoded = progress.encode(state.next_run);
     EnqueuedRuns result;
     if (runs.empty()) {
         result.committed = store.advance(
@@ -143,14 +141,17 @@ ScheduleChange save(
     check_schedule(schedule);
     jobs.check(schedule);
     return until_uncontended([&]() -> std::optional<ScheduleChange> {
-        const auto reading = store.find_to_change(schedule.name);
+        const auto reading = store.find(schedule.name);
         if (reading.found.empty()) {
             if (!store.insert(schedule, is_declared, Timing(schedule).next(reading.now)))
                 return std::nullopt;
             return ScheduleChange::added;
         }
         const auto& stored = reading.found.front();
-        if (stored.info.schedule == schedule && stored.info.declared == is_declared)
+        const bool is_overridden = is_declared && !stored.info.declared;
+        const auto declaration = is_declared ? std::optional(digest_of(schedule)) : std::nullopt;
+        if (is_overridden ||
+            (stored.info.schedule == schedule && stored.declaration == declaration))
             return ScheduleChange::unchanged;
         auto next = stored.info.next_run;
         const bool restarts = next && !has_same_timing(stored.info.schedule, schedule);
@@ -160,8 +161,7 @@ ScheduleChange save(
             next = progress.next();
         }
         if (stored.info.last_job) progress.add_former_traits(job_traits(stored.info.schedule));
-        if (!store.redefine(
-                stored, schedule, is_declared, next, progress.encode(stored.next_revision(), next)))
+        if (!store.redefine(stored, schedule, is_declared, next, progress.encode(next)))
             return std::nullopt;
         return ScheduleChange::updated;
     });
@@ -181,14 +181,6 @@ std::optional<std::string> follow_rename(
     return std::nullopt;
 }
 
-bool restore_definition(
-    ScheduleStore& store, const JobsOf& jobs_of, const Declarations& own,
-    const StoredSchedule& stored) {
-    if (!has_foreign_definition(stored, own)) return false;
-    const auto& schedule = own.at(stored.info.schedule.name);
-    return save(store, jobs_of(schedule), schedule, true) == ScheduleChange::updated;
-}
-
 bool set_paused(ScheduleStore& store, const std::string& name, bool paused) {
     return until_uncontended([&]() -> std::optional<bool> {
         const auto reading = find_existing(store, name);
@@ -200,8 +192,7 @@ bool set_paused(ScheduleStore& store, const std::string& name, bool paused) {
             progress.restart(Timing(readable_schedule(stored)), reading.now);
             next = progress.next();
         }
-        if (!store.set_next(stored, next, progress.encode(stored.next_revision(), next)))
-            return std::nullopt;
+        if (!store.set_next(stored, next, progress.encode(next))) return std::nullopt;
         return true;
     });
 }
@@ -226,7 +217,7 @@ std::optional<Id> run_now(
 Advanced run_if_due(
     ScheduleStore& store, const JobsOf& jobs_of, const std::string& name, const Clock& clock,
     const Declarations& own) {
-    const auto reading = store.find_to_change(name);
+    const auto reading = store.find(name);
     if (reading.found.empty()) return {};
     const auto& stored = reading.found.front();
     const auto first = stored.info.next_run;
@@ -236,7 +227,7 @@ Advanced run_if_due(
 
     const auto& schedule = readable_schedule(stored);
     const Timing timing(schedule);
-    Progress progress(stored.progress, stored.info, stored.revision, &timing, reading.now);
+    Progress progress(stored.progress, stored.info, reading.now);
     if (*first > reading.now && !progress.is_ahead(timing, reading.now)) return {};
     const auto& jobs = jobs_of(schedule);
     auto due = progress.take_due(schedule, timing, reading.now);

@@ -5,8 +5,7 @@
 // that it does not know: they may belong to another program, or to a release that outlives this one.
 // So nothing is deleted, and a declared schedule is run only by the processes that declare it.
 //
-// The same goes for each definition of a schedule. The last process to start has stored its own, and
-// that may have been one of an old release, which restarted during a deploy.
+// The same goes for each definition of a schedule. control/declarations.hpp says which one is stored.
 #pragma once
 
 #include "engine/cron/schedule_store.hpp"
@@ -30,6 +29,7 @@ using JobsOf = std::function<const ScheduledJobs&(const Schedule&)>;
 [[nodiscard]] Error about_schedule(const Error& error, std::string_view name);
 
 // Adds a schedule or replaces its definition. A pause stays, and so do the runs that are due.
+// A declaration does not replace what an operator has added.
 // Throws `invalid_config` if the schedule is invalid or does not fit the table.
 ScheduleChange save(
     ScheduleStore& store, const ScheduledJobs& jobs, const Schedule& schedule, bool is_declared);
@@ -39,12 +39,6 @@ ScheduleChange save(
 // Returns a message for the log if it has done so.
 [[nodiscard]] std::optional<std::string> follow_rename(
     ScheduleStore& store, const Declarations& own, const ScheduleInfo& former);
-
-// Stores this process's definition again, if `stored` has another one under a name of `own`. Call it
-// once the processes with that definition have left a run untaken. Returns true if it has done so.
-[[nodiscard]] bool restore_definition(
-    ScheduleStore& store, const JobsOf& jobs_of, const Declarations& own,
-    const StoredSchedule& stored);
 
 // These throw `invalid_config` if there is no such schedule.
 // Returns false if the schedule was in that state already.
@@ -64,8 +58,8 @@ struct Advanced {
     ScheduleStore& store, const JobsOf& jobs_of, const std::string& name, const Clock& clock,
     const Declarations& own = {});
 
-// Whether the schedule skips its runs because its latest job is unfinished. `stored` must come from
-// ScheduleStore::find_to_change(). `now` is the time by the workers' clock.
+// Whether the schedule skips its runs because its latest job is unfinished. `now` is the time by
+// the workers' clock.
 [[nodiscard]] bool blocks_next_run(
     const ScheduledJobs& jobs, const StoredSchedule& stored, Timestamp now, Timestamp database_now);
 

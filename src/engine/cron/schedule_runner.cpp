@@ -201,16 +201,11 @@ bool ScheduleRunner::attempt(const UpcomingRun& due) try {
     return !is_outage(error);
 }
 
-// The release that has renamed or changed a schedule may have been withdrawn. Retiring only informs operators:
+// The release that has renamed a schedule may have been withdrawn. Retiring only informs operators:
 // the run stays due for a process that declares the schedule.
 void ScheduleRunner::take_over_or_retire(const UpcomingRun& due) {
     for (const auto& stored : store_.find(due.name).found) {
-        if (restore_definition(
-                store_, std::bind_front(&ScheduleRunner::jobs_of, this), declared_, stored))
-            callbacks_.warn(fmt::format(
-                "schedule \"{}\" has this process's definition again, because no running process declares the stored one",
-                printable(due.name)));
-        else if (const auto renamed = follow_rename(store_, declared_, stored.info))
+        if (const auto renamed = follow_rename(store_, declared_, stored.info))
             callbacks_.warn(*renamed);
         else if (
             !declared_.contains(due.name) && stored.info.error.empty() && !stored.info.retired &&

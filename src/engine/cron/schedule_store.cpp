@@ -1,14 +1,11 @@
 #include "engine/cron/schedule_store.hpp"
 
-#include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "engine/cron/definition.hpp"
 #include "engine/cron/timing.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/conflict_retry.hpp"
 
 #include <rowq/text.hpp>
-
-#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -32,8 +29,8 @@ std::optional<Timestamp> from_epoch_ms(const Value& value) {
         std::chrono::milliseconds(std::clamp<std::int64_t>(*count, 0, 253'402'300'799'000)));
 }
 
-std::string progress_key(const std::string& name) {
-    return fmt::format("{:x}", claim::lock_number({name}));
+Value stored_declaration(const Schedule& schedule, bool is_declared) {
+    return is_declared ? Value(digest_of(schedule)) : Value();
 }
 
 UpcomingRun to_upcoming_run(std::span<const Value> row) {
@@ -52,12 +49,14 @@ StoredSchedule to_stored_schedule(std::span<const Value> row) {
              .last_run = from_epoch_ms(row[5]),
              .last_job = as_text(row[6]),
              .last_skipped = from_epoch_ms(row[7]),
-             .error = text(8)},
-        .revision = as_integer(row[1]).value_or(0)};
-    stored.info.retired = stored.info.error == sql::retired_mark;
-    if (stored.info.retired) stored.info.error.clear();
+             .error = text(8),
+             .declared = as_text(row[10]).has_value(),
+             .retired = as_bool(row[11]) == true},
+        .revision = as_integer(row[1]).value_or(0),
+        .progress = text(9),
+        .declaration = as_text(row[10])};
     try {
-        stored.info.schedule = decode_definition(text(3), &stored.info.declared);
+        stored.info.schedule = decode_definition(text(3));
     } catch (const Error& error) {
         stored.is_readable = false;
         stored.info.error = error.text();
@@ -88,12 +87,6 @@ std::string ScheduleStore::grants() const { return sql_.grants; }
 
 ScheduleStore::Reading ScheduleStore::find(const std::string& name) {
     return read_rows(db::make_call(sql_.select_one, {name}));
-}
-
-ScheduleStore::Reading ScheduleStore::find_to_change(const std::string& name) {
-    return read_rows(
-        db::make_call(sql_.select_one, {name}),
-        db::make_call(sql_.select_progress, {progress_key(name)}));
 }
 
 ScheduleStore::Reading ScheduleStore::find_by_last_job(const std::string& id) {
@@ -138,8 +131,8 @@ ScheduleStats ScheduleStore::stats() {
 
 bool ScheduleStore::insert(const Schedule& schedule, bool is_declared, Timestamp next) try {
     write(db::make_call(
-        sql_.insert, {schedule.name, to_epoch_ms(next), encode_definition(schedule, is_declared),
-                      copy_bytes(schedule.payload)}));
+        sql_.insert, {schedule.name, to_epoch_ms(next), encode_definition(schedule),
+                      copy_bytes(schedule.payload), stored_declaration(schedule, is_declared)}));
     return true;
 } catch (const Error& error) {
     if (error.cause() != ErrorCause::duplicate) throw;
@@ -149,30 +142,23 @@ bool ScheduleStore::insert(const Schedule& schedule, bool is_declared, Timestamp
 bool ScheduleStore::redefine(
     const StoredSchedule& stored, const Schedule& schedule, bool is_declared,
     std::optional<Timestamp> next, const std::string& progress) {
-    return write(
-        db::make_call(
-            sql_.redefine,
-            {schedule.name, stored.revision, to_epoch_ms(next),
-             encode_definition(schedule, is_declared), copy_bytes(schedule.payload)}),
-        {save_progress(stored.info.schedule.name, progress)});
+    return write(db::make_call(
+        sql_.redefine,
+        {schedule.name, stored.revision, to_epoch_ms(next), progress, encode_definition(schedule),
+         copy_bytes(schedule.payload), stored_declaration(schedule, is_declared)}));
 }
 
 bool ScheduleStore::set_next(
     const StoredSchedule& stored, std::optional<Timestamp> next, const std::string& progress) {
-    return write(
-        db::make_call(
-            sql_.set_next, {stored.info.schedule.name, stored.revision, to_epoch_ms(next)}),
-        {save_progress(stored.info.schedule.name, progress)});
+    return write(db::make_call(
+        sql_.set_next, {stored.info.schedule.name, stored.revision, to_epoch_ms(next), progress}));
 }
 
 bool ScheduleStore::rename(
     const StoredSchedule& stored, const std::string& name, const std::string& progress) try {
     const auto& former = stored.info.schedule.name;
-    return write(
-        db::make_call(
-            sql_.rename, {former, stored.revision, to_epoch_ms(stored.info.next_run), name}),
-        {db::make_call(sql_.remove_progress, {progress_key(former)}),
-         save_progress(name, progress)});
+    return write(db::make_call(
+        sql_.rename, {former, stored.revision, to_epoch_ms(stored.info.next_run), progress, name}));
 } catch (const Error& error) {
     if (error.cause() != ErrorCause::duplicate) throw;
     return false;
@@ -182,10 +168,12 @@ bool ScheduleStore::retire(const UpcomingRun& run) {
     return write(db::make_call(sql_.retire, {run.name, run.revision}));
 }
 
+bool ScheduleStore::end_override(const std::string& name) {
+    return write(db::make_call(sql_.end_override, {name}));
+}
+
 bool ScheduleStore::remove(const std::string& name) {
-    return write(
-        db::make_call(sql_.remove, {name}),
-        {db::make_call(sql_.remove_progress, {progress_key(name)})});
+    return write(db::make_call(sql_.remove, {name}));
 }
 
 void ScheduleStore::record_error(const UpcomingRun& run, std::string_view error) {
@@ -205,11 +193,11 @@ bool ScheduleStore::advance(
         is_locked = transaction.run(lock).front().rows() > 0;
         if (!is_locked) return transaction.finish({});
         const auto state = enqueue(transaction);
-        std::vector last{db::make_call(
+        const std::array last{db::make_call(
             sql_.advance,
-            {name, stored.revision, to_epoch_ms(state.next_run), to_epoch_ms(state.last_run),
-             state.last_job ? Value(*state.last_job) : Value(), to_epoch_ms(state.last_skipped)})};
-        if (!progress.empty()) last.push_back(save_progress(name, progress));
+            {name, stored.revision, to_epoch_ms(state.next_run), progress,
+             to_epoch_ms(state.last_run), state.last_job ? Value(*state.last_job) : Value(),
+             to_epoch_ms(state.last_skipped)})};
         return transaction.finish(last);
     };
     auto limits = limits_;
@@ -218,22 +206,12 @@ bool ScheduleStore::advance(
     return is_locked;
 }
 
-db::Call ScheduleStore::save_progress(const std::string& name, const std::string& progress) const {
-    return db::make_call(sql_.save_progress, {progress_key(name), progress});
-}
-
-// The progress is read after the row. If it is newer than the row, no change will apply.
-ScheduleStore::Reading ScheduleStore::read_rows(db::Call call, std::optional<db::Call> progress) {
-    std::vector calls{std::move(call)};
-    if (progress) calls.push_back(*progress);
-    calls.push_back(db::make_call(sql_.select_now));
+ScheduleStore::Reading ScheduleStore::read_rows(db::Call call) {
+    const std::array calls{std::move(call), db::make_call(sql_.select_now)};
     const auto results = database_.read(calls, limits_);
     Reading reading{from_epoch_ms(results.back().at(0, 0)).value_or(Timestamp()), {}};
-    for (std::size_t i = 0; i < results.front().rows(); ++i) {
-        auto& stored = reading.found.emplace_back(to_stored_schedule(results.front().row(i)));
-        if (progress && results[1].rows() > 0)
-            stored.progress = as_text(results[1].at(0, 0)).value_or("");
-    }
+    for (std::size_t i = 0; i < results.front().rows(); ++i)
+        reading.found.push_back(to_stored_schedule(results.front().row(i)));
     return reading;
 }
 
@@ -245,16 +223,6 @@ bool ScheduleStore::write(const db::Call& call) {
     return db::retry_on_conflict(database_, [&] {
         return database_.write({&call, 1}, limits_).front().affected > 0;
     });
-}
-
-bool ScheduleStore::write(const db::Call& call, const std::vector<db::Call>& then) {
-    bool changed = false;
-    const auto work = [&](db::Transaction& transaction) {
-        changed = transaction.run({&call, 1}).front().affected > 0;
-        return changed ? transaction.finish(then) : db::Results{};
-    };
-    db::retry_on_conflict(database_, [&] { return database_.transact(work, limits_); });
-    return changed;
 }
 
 } // namespace rowq::detail::cron

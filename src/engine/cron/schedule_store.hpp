@@ -19,10 +19,8 @@ struct StoredSchedule {
     ScheduleInfo info = {};
     std::int64_t revision = 0;
     bool is_readable = true;   // false: info.error says why the definition cannot be read
-    std::string progress = {}; // see Progress; only find_to_change() reads it
-
-    // Wraps around, as the statements do.
-    [[nodiscard]] std::int64_t next_revision() const noexcept { return revision % INT64_MAX + 1; }
+    std::string progress = {}; // see Progress
+    std::optional<std::string> declaration = {}; // see control/declarations.hpp
 };
 
 struct UpcomingRun {
@@ -52,7 +50,6 @@ public:
         std::vector<StoredSchedule> found;
     };
     [[nodiscard]] Reading find(const std::string& name);
-    [[nodiscard]] Reading find_to_change(const std::string& name);
     [[nodiscard]] Reading find_by_last_job(const std::string& id);
     [[nodiscard]] Reading page(const std::string& after, std::size_t limit);
     // The next runs of the first `limit` schedules that are not paused, in one query.
@@ -72,6 +69,8 @@ public:
     [[nodiscard]] bool rename(
         const StoredSchedule& stored, const std::string& name, const std::string& progress);
     [[nodiscard]] bool retire(const UpcomingRun& run);
+    // Leaves the schedule to its declarers. Returns false unless an operator has added it.
+    [[nodiscard]] bool end_override(const std::string& name);
     bool remove(const std::string& name);
     void record_error(const UpcomingRun& run, std::string_view error);
 
@@ -83,13 +82,9 @@ public:
         const StoredSchedule& stored, const Enqueue& enqueue, const std::string& progress = {});
 
 private:
-    [[nodiscard]] Reading read_rows(db::Call call, std::optional<db::Call> progress = {});
+    [[nodiscard]] Reading read_rows(db::Call call);
     [[nodiscard]] db::Result read(const db::Call& call);
     bool write(const db::Call& call); // returns whether a row was changed
-    // Like write(), and commits `then` with it if a row was changed.
-    bool write(const db::Call& call, const std::vector<db::Call>& then);
-    [[nodiscard]] db::Call save_progress(
-        const std::string& name, const std::string& progress) const;
 
     db::Database& database_;
     db::RunOptions limits_;

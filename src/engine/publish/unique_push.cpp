@@ -349,15 +349,17 @@ UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read&
                 "or for a table of your own (partitioned by queue, if at all): {}",
                 fmt::join(steps, "; ")));
     }
-    const auto found = read(control.locate(sql::requests_table));
-    if (as_bool(found.at(0, 1)) != true)
+    const auto may_read = [&](std::string_view control_table) {
+        return control::locate(control, table.name(), control_table, read) ==
+               control::TableAccess::readable;
+    };
+    if (!may_read(sql::cancel_requests_table))
         throw Error(
             ErrorCode::schema,
             fmt::format(
-                "a unique push reads the control table rowq_requests, which is missing or hidden from "
+                "a unique push reads the control table rowq_cancel_requests, which is missing or hidden from "
                 "this user: grant access, or run \"{}\"",
                 control::command_for("migrate", table.name())));
-    control.set_schema(as_text(found.at(0, 0)).value_or(""));
 
     // The description tells whether a job is running. As in a subscription, it may add FIFO order.
     const auto registered = control::look_up_registration(kind, table.name(), read).registration;
@@ -379,7 +381,7 @@ UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read&
         sql::UniqueWindowSql(control),
         catalog,
         sql::select_existing_jobs(t, control, std::array<std::string_view, 1>{}),
-        as_bool(read(control.locate(sql::promises_table)).at(0, 1)) == true};
+        may_read(sql::promises_table)};
 }
 
 std::vector<PushResult> push_with_keys(

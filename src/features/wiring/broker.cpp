@@ -43,6 +43,10 @@ void Broker::schedule(const AnyTable& table, const Schedule& schedule) {
     owned_core(*core_).declare(detail::TableSpec(detail::Access::description(table)), schedule);
 }
 
+void Broker::limit(const AnyTable& table, const Limit& limit) {
+    owned_core(*core_).declare(detail::TableSpec(detail::Access::description(table)), limit);
+}
+
 void Broker::check() { owned_core(*core_).check(); }
 void Broker::start() { owned_core(*core_).start(); }
 void Broker::run() { owned_core(*core_).run(); }

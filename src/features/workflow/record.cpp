@@ -37,11 +37,6 @@ bool RecordKey::may_belong_to(std::string_view text, std::string_view incarnatio
            (key->incarnation == incarnation || key->incarnation.empty() || incarnation.empty());
 }
 
-bool RecordKey::is_step_of_0_11() const noexcept {
-    return type != Type::entry && type != Type::parents && type != Type::start &&
-           type != Type::progress;
-}
-
 std::string CallName::label() const {
     return key.empty() ? name : fmt::format("{}[{}]", name, key);
 }

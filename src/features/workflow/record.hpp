@@ -28,8 +28,6 @@ struct RecordKey {
     [[nodiscard]] static std::optional<RecordKey> parse(std::string_view text);
     // A description without created_at cannot tell incarnations apart, so an empty one matches any.
     [[nodiscard]] static bool may_belong_to(std::string_view text, std::string_view incarnation);
-    // rowq 0.11 has stored steps by name, under other types. They do not tell their order.
-    [[nodiscard]] bool is_step_of_0_11() const noexcept;
 };
 
 // What a handler asks for. A replay compares all of it, and nothing else.

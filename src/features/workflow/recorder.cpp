@@ -107,7 +107,6 @@ void Recorder::load() {
         auto record = Record::decode(std::move(row));
         if (!record || record->key.incarnation != incarnation_) continue;
         last_version_ = std::max(last_version_, std::min(record->version, max_version));
-        has_steps_of_0_11_ |= record->key.is_step_of_0_11();
         if (record->key.type == RecordKey::Type::progress) progress_ = record;
         if (record->key.type == RecordKey::Type::parents) parents_ = record;
         records.push_back(std::move(*record));
@@ -141,10 +140,6 @@ void Recorder::apply_earlier_progress() {
 
 Journal& Recorder::journal_for_call() {
     auto& loaded = journal();
-    if (has_steps_of_0_11_)
-        throw JobFailure(
-            "the job has steps of rowq 0.11, which this version cannot replay: let a worker of "
-            "that version finish it, or delete it and push it again");
     if (!knows_progress_) apply_earlier_progress();
     return loaded;
 }

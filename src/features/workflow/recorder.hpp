@@ -91,7 +91,6 @@ private:
     std::atomic<bool> is_loaded_ = false; // the next three members no longer change
     std::string incarnation_;
     bool had_records_ = false;
-    bool has_steps_of_0_11_ = false;
 
     std::mutex mutex_; // guards what follows; held while the records are read
     std::optional<Journal> journal_;

@@ -2,6 +2,7 @@
 
 #include "engine/claim/open_queue.hpp"
 #include "engine/control/registration.hpp"
+#include "engine/control/schema.hpp"
 #include "features/workflow/wakeups.hpp"
 #include "foundation/base/backoff.hpp"
 #include "foundation/base/value_conversions.hpp"
@@ -65,8 +66,8 @@ const WorkflowSql& Store::statements(const Read& read_with) {
             "distributed",
             features));
     sql::ControlSql control(database()->kind(), described_.name());
-    const auto found = fetch(control.locate(sql::wakeups_table));
-    if (as_bool(found.at(0, 1)) != true)
+    if (control::locate(control, described_.name(), sql::wakeups_table, fetch) !=
+        control::TableAccess::readable)
         reject(
             fmt::format(
                 "{} need the control tables {}, {} and {}, which are missing or hidden from this "
@@ -74,7 +75,6 @@ const WorkflowSql& Store::statements(const Read& read_with) {
                 features, sql::promises_table, sql::waits_table, sql::wakeups_table,
                 control::command_for("migrate", described_.name())),
             ErrorCode::schema);
-    control.set_schema(as_text(found.at(0, 0)).value_or(""));
     const auto columns = fetch(control.dialect().catalog_columns(described_).text());
     auto catalog = sql::read_catalog(columns.values, columns.columns, {}, 0);
     if (catalog.columns.empty()) reject("the table does not exist", ErrorCode::schema);

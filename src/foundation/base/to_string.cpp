@@ -79,13 +79,6 @@ std::string_view to_string(Ordering order) noexcept {
     return ordering_names.at(static_cast<std::size_t>(order));
 }
 
-std::string_view removed_ordering_hint(std::string_view name) noexcept {
-    if (name != "key-local") return {};
-    return "the order key-local was removed: choose key or key-relaxed to run the jobs of a key in "
-           "order, or none to run them side by side; with none, a lock key or a concurrency limit "
-           "of 1 per key keeps them apart";
-}
-
 std::optional<Ordering> parse_ordering(std::string_view name) noexcept {
     for (std::size_t i = 0; i < ordering_names.size(); ++i) {
         if (ordering_names.at(i) == name) return static_cast<Ordering>(i);

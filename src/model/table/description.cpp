@@ -69,18 +69,6 @@ FifoOrder fifo_order_of(Ordering order) noexcept {
     return FifoOrder::relaxed;
 }
 
-std::string_view to_string(FifoOrder order) noexcept {
-    static constexpr std::array names{"strict", "strict-skip-dead", "relaxed"};
-    return names.at(static_cast<std::size_t>(order));
-}
-
-std::optional<FifoOrder> parse_fifo_order(std::string_view name) noexcept {
-    for (const auto order : {FifoOrder::relaxed, FifoOrder::strict, FifoOrder::strict_skip_dead}) {
-        if (to_string(order) == name) return order;
-    }
-    return std::nullopt;
-}
-
 namespace {
 
 Value status_value(const std::optional<StatusCode>& code) {

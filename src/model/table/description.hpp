@@ -92,9 +92,6 @@ enum class FifoOrder : std::uint8_t { strict, strict_skip_dead, relaxed };
 [[nodiscard]] Ordering key_ordering(FifoOrder order) noexcept;
 [[nodiscard]] Ordering queue_ordering(FifoOrder order) noexcept;
 [[nodiscard]] FifoOrder fifo_order_of(Ordering order) noexcept; // `relaxed` without FIFO groups
-// The names that registrations and heartbeats store, which older versions read too.
-[[nodiscard]] std::string_view to_string(FifoOrder order) noexcept;
-[[nodiscard]] std::optional<FifoOrder> parse_fifo_order(std::string_view name) noexcept;
 
 // How a table's statements use the index on its partition key.
 enum class KeyAccess : std::uint8_t {
@@ -300,7 +297,6 @@ public:
 
     // The declared order. Order by key changes the roles, and so waits for order_by_key().
     [[nodiscard]] Ordering ordering() const noexcept { return ordering_.value_or(Ordering::none); }
-    [[nodiscard]] bool has_chosen_ordering() const noexcept { return ordering_.has_value(); }
     void set_ordering(Ordering order) noexcept;
 
     // Makes each partition key in the subscription's queue a FIFO group, and reads all these

@@ -468,7 +468,7 @@ bool pause(
     check_queue_name(table, queue);
     auto shared = require_shared_state(database, table, "pausing a queue");
     const bool was_paused = has_pause(shared, queue);
-    shared.pause(queue.value_or("")); // restores its row or its record, if one is missing
+    if (!was_paused) shared.pause(queue.value_or(""));
     return !was_paused;
 }
 
@@ -481,7 +481,9 @@ bool resume(
             table, "the whole table is paused: resume it without naming a queue, and then pause "
                    "the queues that should stay paused");
     const bool was_paused = queue ? has_pause(shared, queue) : !shared.directives().pauses.empty();
-    return shared.resume(queue.value_or("")) || was_paused;
+    shared.resume(
+        queue.value_or("")); // also releases workers that keep to a pause whose row is gone
+    return was_paused;
 }
 
 }} // namespace rowq::detail::admin
@@ -621,10 +623,6 @@ std::vector<Pause> Admin::pauses() const {
 
 void Admin::set_limit(const Limit& limit) const {
     admin::set_limit(*source_->database(), source_->described(), limit);
-}
-
-bool Admin::declare_limit(const Limit& limit) const {
-    return admin::declare_limit(*source_->database(), source_->described(), limit);
 }
 
 bool Admin::delete_limit(const std::string& queue, bool per_partition_key) const {

@@ -1,6 +1,6 @@
 #include "operations/admin/init.hpp"
 
-#include "engine/control/data_format.hpp"
+#include "engine/control/installation.hpp"
 #include "engine/control/registration.hpp"
 #include "engine/control/registry.hpp"
 #include "engine/control/schema.hpp"
@@ -137,11 +137,6 @@ InitResult finish_init(
 sql::InitOptions upgrade_table(
     db::Database& database, const sql::InitOptions& options,
     std::chrono::milliseconds lock_timeout) {
-    control::Schema schema(database, options.table, lock_timeout);
-    // A table without keys has no order to lose. Once it has the column, nothing else shows that.
-    if (schema.job_table_catalog().find("partition_key") == nullptr &&
-        control::look_up_registration(schema).registration)
-        schema.write(schema.statements().register_new_key_column());
     TableUpgrade upgrade(database, options, lock_timeout);
     upgrade.add_columns();
     upgrade.add_indexes();
@@ -233,6 +228,9 @@ detail::sql::InitOptions set_up_table(
             .at(options.name, "");
     if (!options.allow_replication)
         refuse_published_tables(control_schema(broker, options.name, lock_timeout), true);
+    if (auto schema = control_schema(broker, options.name, lock_timeout);
+        upgrades && schema.has_tables_of_0_11())
+        detail::control::migrate(schema);
     // Even DDL that changes nothing needs privileges, and on PostgreSQL it blocks writers.
     const bool is_new =
         (upgrades || !detail::admin::is_initialized(*database, wanted, lock_timeout)) &&
@@ -267,15 +265,14 @@ StandardTableSql standard_table_sql(Broker& broker, const StandardTableOptions& 
     const auto settings =
         detail::control::registration_of(detail::TableSpec(detail::sql::init_description(wanted)));
     StandardTableSql sql{
-        detail::control::migration_sql(schema), control.dialect().init_ddl(wanted),
-        control.write_registration(settings, false)};
+        detail::control::migration_sql(schema),
+        control.dialect().init_ddl(wanted),
+        {control.write_registration(settings, false)}};
     sql.control_tables.push_back(control.delete_registration_if_dropped());
     std::ranges::move(
         control.delete_workflows_if_dropped(), std::back_inserter(sql.control_tables));
     if (options.claim == ClaimStrategy::advisory && options.lock_key.empty())
         sql.control_tables.push_back(control.insert_own_lock_key_if_new());
-    sql.registration.push_back(control.mark_registration());
-    if (options.order == Ordering::none) sql.registration.push_back(control.register_no_order());
     if (!options.allow_replication)
         sql.replication_check = control.select_replication_problem(true);
     return sql;
@@ -358,16 +355,17 @@ MigrateResult migrate(Broker& broker, const MigrateOptions& options) {
     auto schema = control_schema(broker, options.table, options.lock_timeout);
     if (!options.allow_replication) refuse_published_tables(schema, false);
     auto result = detail::control::migrate(schema);
-    detail::control::shut_out_old_versions(schema);
     warn_about_setup(broker, options.table);
     return result;
 }
 
 std::vector<std::string> migration_sql(Broker& broker, const MigrateOptions& options) {
-    const auto schema = control_schema(broker, options.table);
-    auto all = detail::control::migration_sql(schema);
-    std::ranges::move(schema.statements().mark_all_tables(), std::back_inserter(all));
-    return all;
+    return detail::control::migration_sql(control_schema(broker, options.table));
+}
+
+UninstallResult uninstall(Broker& broker, const UninstallOptions& options) {
+    auto schema = control_schema(broker, options.table, options.lock_timeout);
+    return detail::control::uninstall(schema, options);
 }
 
 void register_table(Broker& broker, const AnyTable& table, const RegisterOptions& options) {

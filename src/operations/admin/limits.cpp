@@ -4,7 +4,9 @@
 #include "engine/admission/limit_usage.hpp"
 #include "engine/control/limit_store.hpp"
 #include "engine/control/shared_state.hpp"
-#include "foundation/base/value_conversions.hpp"
+#include "operations/admin/job_tables.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
@@ -15,67 +17,16 @@ namespace rowq::detail::admin {
 
 namespace {
 
-std::string limit_queue_problem(const TableSpec& table, const std::string& queue) {
-    if (!table.has(Role::queue))
-        return queue.empty() ? "" : "the table has no queue column: leave the queue out";
-    if (!queue.empty() && queue.size() <= sql::max_shared_queue_bytes && is_text_id(queue))
-        return "";
-    return fmt::format(
-        "a limit needs the name of its queue, as UTF-8 text of 1 to {} bytes",
-        sql::max_shared_queue_bytes);
-}
-
-std::string limit_problem(const TableSpec& table, const Limit& limit) {
-    const auto in_range = [](std::int64_t number) { return number >= 1 && number <= max_limit; };
-    const Rate rate = limit.rate.value_or(Rate{});
-    if (!limit.concurrency && !limit.rate) return "a limit needs a concurrency, a rate or both";
-    if (!in_range(limit.concurrency.value_or(1)) || !in_range(rate.jobs) ||
-        !in_range(rate.burst.value_or(1)))
-        return fmt::format(
-            "a limit's concurrency, rate and burst must be from 1 to {}; to start no jobs, pause "
-            "the queue",
-            max_limit);
-    if (rate.period.count() < 1 || rate.period > max_rate_period)
-        return "the period of a rate must be between 1 ms and 31 days";
-    if (limit.per_partition_key && !table.has(Role::partition_key))
-        return "a limit per key needs a partition key: add one to the table's description";
-    return limit_queue_problem(table, limit.queue);
-}
-
-control::LimitStore open_limit_store(db::Database& database, const TableSpec& table) {
-    return {database, table.name(), database.lock_limits(default_lock_timeout)};
-}
-
-// Throws `invalid_config` if there is a `problem`, and `schema` without the control tables.
-control::LimitStore require_limit_store(
-    db::Database& database, const TableSpec& table, const std::string& problem) {
-    if (!problem.empty()) throw Error(ErrorCode::invalid_config, problem).at(table.name(), "");
-    auto store = open_limit_store(database, table);
-    store.require();
-    return store;
-}
-
-// Includes the limits whose rows are gone although nobody removed them, as workers do.
-std::vector<Limit> limits_in_effect(
-    db::Database& database, const TableSpec& table, control::LimitStore& store) try {
-    control::SharedState shared(database, table.name(), database.lock_limits(default_lock_timeout));
-    if (shared.locate() != control::TableAccess::readable) return store.list();
-    return shared.directives(store.statements().get()).limits;
-} catch (const Error& error) {
-    if (!control::is_unavailable(error)) throw;
-    return store.list();
-}
-
 // Calls `visit` with each limit and a ledger. There are none without the control tables.
 template <class Visit>
 void for_each_limit(db::Database& database, const TableSpec& table, const Visit& visit) {
-    auto store = open_limit_store(database, table);
-    const auto access = store.locate();
+    const auto timeouts = database.lock_limits(default_lock_timeout);
+    control::SharedState shared(database, table.name(), timeouts);
+    const auto access = shared.locate();
     if (access == control::TableAccess::missing) return;
-    if (access == control::TableAccess::denied) store.require();
-    admission::LimitLedger ledger(
-        database, store.statements(), database.lock_limits(default_lock_timeout));
-    for (const auto& limit : limits_in_effect(database, table, store)) visit(limit, ledger);
+    shared.schema().require(access, "a limit", shared.grants());
+    admission::LimitLedger ledger(database, shared.limit_store().statements(), timeouts);
+    for (const auto& limit : shared.directives().limits) visit(limit, ledger);
 }
 
 std::optional<ReachedLimit> if_reached(const Limit& limit, const admission::LimitLedger::Row& row) {
@@ -93,22 +44,30 @@ std::optional<ReachedLimit> if_reached(const Limit& limit, const admission::Limi
 } // namespace
 
 void set_limit(db::Database& database, const TableSpec& table, const Limit& limit) {
-    require_limit_store(database, table, limit_problem(table, limit)).set(limit);
-}
-
-bool declare_limit(db::Database& database, const TableSpec& table, const Limit& limit) {
-    return require_limit_store(database, table, limit_problem(table, limit)).declare(limit);
+    control::check_limit(table, limit);
+    require_shared_state(database, table, "a limit").limit_store().set(limit);
 }
 
 bool delete_limit(
     db::Database& database, const TableSpec& table, const std::string& queue,
     bool per_partition_key) {
-    auto store = require_limit_store(database, table, limit_queue_problem(table, queue));
+    control::check_limit_queue(table, queue);
+    auto shared = require_shared_state(database, table, "a limit");
+    const auto subject = control::limit_subject({queue, per_partition_key});
+    const auto live = shared.workers();
+    if (const auto* declarer = control::newest_declarer(live, subject)) {
+        if (shared.limit_store().end_override(queue, per_partition_key)) return true;
+        throw Error(
+            ErrorCode::invalid_config,
+            fmt::format(
+                "the limit cannot be deleted while process {} declares it: remove it from that program, or override it with a higher limit",
+                printable(declarer->name)),
+            {.table = table.name()});
+    }
     const bool was_set =
-        std::ranges::any_of(limits_in_effect(database, table, store), [&](const Limit& limit) {
-            return limit.queue == queue && limit.per_partition_key == per_partition_key;
-        });
-    return store.remove(queue, per_partition_key) || was_set;
+        std::ranges::count(shared.directives().limits, subject, control::limit_subject) > 0;
+    shared.limit_store().remove(queue, per_partition_key);
+    return was_set;
 }
 
 std::vector<LimitStatus> list_limits(db::Database& database, const TableSpec& table) {
@@ -124,6 +83,10 @@ std::vector<LimitStatus> list_limits(db::Database& database, const TableSpec& ta
         }
         all.push_back(std::move(status));
     });
+    if (all.empty()) return all;
+    const auto declared = require_shared_state(database, table, "a limit").declarations();
+    for (auto& status : all)
+        status.declared = declared.contains(control::limit_subject(status.limit));
     return all;
 }
 

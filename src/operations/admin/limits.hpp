@@ -13,7 +13,6 @@ namespace rowq::detail::admin {
 
 // These implement the methods of rowq::Admin with the same names.
 void set_limit(db::Database& database, const TableSpec& table, const Limit& limit);
-bool declare_limit(db::Database& database, const TableSpec& table, const Limit& limit);
 bool delete_limit(
     db::Database& database, const TableSpec& table, const std::string& queue,
     bool per_partition_key);

@@ -4,6 +4,9 @@
 #include "engine/cron/definition.hpp"
 #include "engine/cron/schedule_changes.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "operations/admin/job_tables.hpp"
+
+#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
@@ -82,7 +85,19 @@ ScheduleStats Admin::schedule_stats() const {
 
 bool Admin::delete_schedule(const std::string& name) const {
     return with_schedule(*source_, name, [&](OpenSchedules& open) {
-        return detail::cron::is_schedule_name(name) && open.store.remove(name);
+        namespace control = detail::control;
+        if (!detail::cron::is_schedule_name(name) || open.store.find(name).found.empty())
+            return false;
+        const auto live =
+            detail::admin::require_shared_state(*open.database, open.table, "a schedule").workers();
+        const auto* declarer = control::newest_declarer(live, control::schedule_subject(name));
+        if (declarer == nullptr) return open.store.remove(name);
+        if (open.store.end_override(name)) return true;
+        throw Error(
+            ErrorCode::invalid_config,
+            fmt::format(
+                "it cannot be deleted while process {} declares it: pause it, or remove it from that program",
+                printable(declarer->name)));
     });
 }
 
@@ -114,8 +129,7 @@ void detail::admin::explain_blocked_schedules(const Source& source, Explanation&
     for (const auto& stored : reading.found) {
         const auto& info = stored.info;
         if (info.schedule.overlap != Overlap::skip || info.paused() || info.retired) continue;
-        const auto [now, found] = open.store.find_to_change(info.schedule.name);
-        if (found.empty() || !cron::blocks_next_run(open.jobs(), found.front(), now, now)) continue;
+        if (!cron::blocks_next_run(open.jobs(), stored, reading.now, reading.now)) continue;
         explanation.reasons.push_back(
             {"blocks_schedule",
              "The job's schedule skips its runs until the job has finished.",

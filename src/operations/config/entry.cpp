@@ -9,25 +9,6 @@ namespace rowq::detail::config {
 
 namespace {
 
-struct RenamedKey {
-    std::string_view old_key, key, example;
-};
-
-// The keys of version 0.9.0.
-constexpr RenamedKey renamed_keys[]{
-    {"retry_after", "due_at", ""},
-    {"fifo", "order", R"( = "queue-relaxed")"},
-    {"fifo_order", "order",
-     R"( = "queue" or "key", which are strict, or add -skip-dead or -relaxed)"},
-    {"fifo_all", "all_queues", R"( = true, with order = "queue-relaxed")"},
-    {"ordered_by_key", "order", R"( = "key-relaxed")"},
-    {"unordered_keys", "order", R"( = "none")"},
-    {"key_weights", "fair", " = { KEY = WEIGHT }"},
-    {"pool_priority", "priority", ""},
-    {"pool_weight", "weight", ""},
-    {"per_key", "per_partition_key", ""},
-    {"tz", "time_zone", ""}};
-
 OptionValue option_value(const toml::node& node) {
     if (const auto* truth = node.as_boolean()) return truth->get();
     if (const auto* whole = node.as_integer()) return whole->get();
@@ -76,10 +57,6 @@ void Entry::finish() const {
 }
 
 std::string Entry::advice_for(std::string_view unknown) const {
-    for (const auto& renamed : renamed_keys) {
-        if (renamed.old_key == unknown && known_keys_.contains(renamed.key))
-            return fmt::format("it was replaced by {}{}", renamed.key, renamed.example);
-    }
     const auto distance = [&](const std::string& key) { return edit_distance(unknown, key); };
     const auto nearest = std::ranges::min_element(known_keys_, {}, distance);
     if (nearest != known_keys_.end() && distance(*nearest) <= (unknown.size() + 2) / 3)

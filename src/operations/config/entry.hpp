@@ -76,10 +76,6 @@ public:
             const auto value = static_cast<Enum>(i);
             if (names.emplace_back(rowq::to_string(value)) == *written) return value;
         }
-        if constexpr (std::is_same_v<Enum, Ordering>) {
-            if (const auto hint = removed_ordering_hint(*written); !hint.empty())
-                reject(key, std::string(hint));
-        }
         names.pop_back();
         reject(
             key,

@@ -127,14 +127,7 @@ inline Type<Ordering> ordering() {
     std::vector<std::string> names;
     for (int i = 0; i <= static_cast<int>(Ordering::queue_relaxed); ++i)
         names.emplace_back(rowq::to_string(static_cast<Ordering>(i)));
-    auto type = choice<Ordering>(names);
-    type.read = [read = type.read](const Given& given) {
-        if (const auto hint = removed_ordering_hint(given.as<std::string>("a string"));
-            !hint.empty())
-            throw Error(ErrorCode::invalid_config, fmt::format("{}: {}", given.label, hint));
-        return read(given);
-    };
-    return type;
+    return choice<Ordering>(names);
 }
 
 // False yields no value, and true an empty map.

@@ -41,6 +41,7 @@ constexpr std::array checks{
     Check{"feature_privileges", check_feature_privileges},
     Check{"registration", check_registration},
     Check{"workers", check_workers, as_worker},
+    Check{"declarations", check_declarations, as_worker},
     Check{"pauses", check_pauses, as_worker},
     Check{"schedules", check_schedules, as_worker},
     Check{"schedules", check_scheduled_jobs, as_worker},

@@ -192,6 +192,7 @@ void check_control_tables(Examination& exam);
 void check_feature_privileges(Examination& exam);
 void check_registration(Examination& exam);
 void check_workers(Examination& exam);
+void check_declarations(Examination& exam);
 void check_pauses(Examination& exam);
 void check_schedules(Examination& exam);
 void check_scheduled_jobs(Examination& exam);

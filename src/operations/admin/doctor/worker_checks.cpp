@@ -1,7 +1,7 @@
 // Checks the control tables, and what they say about queues and workers.
+#include "engine/control/installation.hpp"
 #include "engine/control/registration.hpp"
 #include "engine/control/registry.hpp"
-#include "engine/control/schema.hpp"
 #include "engine/cron/schedule_store.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/explain/explain.hpp"
@@ -60,7 +60,6 @@ void report_worker_problems(Examination& exam) {
           "a worker cannot enforce a limit, so it starts no job of that queue"},
          {"history_unwritable", Severity::warning,
           "a worker cannot write the history, so its jobs finish without a record"},
-         {"limits_unreadable", Severity::warning, "a worker would ignore a new limit"},
          {"row_security", Severity::info, "a worker may not see every job"}}};
     const JobTables tables(exam.target());
     for (const auto& [code, severity, message] : meanings) {
@@ -187,25 +186,27 @@ bool lacks_privilege(const Examination& exam, const sql::FeaturePrivilege& neede
 }
 
 // Workers run without the control tables, so their absence is no warning.
-void check_control_tables(Examination& exam) {
+void check_control_tables(Examination& exam) try {
     const std::string table = exam.described().table.name();
     control::Schema schema(exam.database(), table);
-    if (const auto citus = schema.citus_table(); citus && !citus->on_coordinator)
-        throw std::runtime_error("only the coordinator has all control tables");
-    const auto is_missing = [&](const sql::Migration& step) {
-        return schema.locate(step.table) == control::TableAccess::missing;
-    };
-    if (std::ranges::any_of(schema.statements().migrations(), is_missing)) {
-        const bool none = schema.locate(sql::migrations_table) == control::TableAccess::missing;
-        exam.add(
-            {"control_tables",
-             Severity::info,
-             fmt::format(
-                 "the control tables are {}, so features such as pauses, limits or schedules are unavailable",
-                 none ? "missing or hidden from this user" : "outdated"),
-             {},
-             control::command_for("migrate", table)});
-    }
+    const auto found = control::inspect(schema);
+    if (found.gap.empty()) return;
+    exam.add(
+        {"control_tables",
+         found.exists ? Severity::error : Severity::info,
+         found.exists
+             ? found.gap + ", so a worker that starts now runs no job"
+             : "the control tables are missing or hidden from this user, so features such as pauses, limits or schedules are unavailable",
+         {},
+         control::command_for("migrate", table)});
+} catch (const Error& error) {
+    if (error.code() != ErrorCode::invalid_config) throw;
+    exam.add(
+        {"control_tables",
+         Severity::error,
+         "this version of rowq cannot use the control tables",
+         {},
+         error.text()});
 }
 
 // MySQL hides the tables on which a user has no privilege, so one visible table stands for all.
@@ -213,10 +214,7 @@ void check_feature_privileges(Examination& exam) {
     if (exam.database().kind() == db::Kind::sqlite) return;
     exam.require_table();
     control::Schema schema(exam.database(), exam.described().table.name());
-    const auto is_missing = [&](const sql::Migration& step) {
-        return schema.locate(step.table) == control::TableAccess::missing;
-    };
-    if (std::ranges::all_of(schema.statements().migrations(), is_missing)) return;
+    if (!control::inspect(schema).exists) return;
     std::map<std::string_view, std::vector<std::string>> grants;
     for (const auto& needed : sql::feature_privileges(exam.described(), schema.statements())) {
         if (lacks_privilege(exam, needed)) grants[needed.feature].push_back(needed.grant);
@@ -236,13 +234,6 @@ void check_registration(Examination& exam) {
         findings, [](const preflight::Finding& one) { return one.code == ErrorCode::schema; });
     if (denied > 0) exam.skip("the database user may not read the control tables");
     add_startup_findings(exam, "registration_conflict", findings);
-
-    // The order may be set in a subscription, which doctor cannot see. A live worker proves that it is.
-    const auto described = exam.subscription().table_sql();
-    auto unchosen = registration.check_order_is_chosen(described.table, described.catalog);
-    if (unchosen.empty() || denied > 0 || !exam.live().workers.empty()) return;
-    unchosen.front().severity = preflight::Severity::warning;
-    add_startup_findings(exam, "order_not_chosen", unchosen);
 }
 
 void check_workers(Examination& exam) {
@@ -260,6 +251,42 @@ void check_workers(Examination& exam) {
             check_subscription(exam, worker, subscription);
     }
     report_worker_problems(exam);
+}
+
+// Processes disagree during every deploy, so that is only information.
+void check_declarations(Examination& exam) {
+    const auto& workers = exam.live().workers;
+    std::map<std::string, std::vector<std::string>> losers; // for every declared subject
+    for (const auto& worker : workers) {
+        if (worker.stopping) continue;
+        for (const auto& [subject, digest] : worker.declarations) {
+            auto& names = losers[subject];
+            if (control::newest_declarer(workers, subject)->declarations.at(subject) != digest)
+                names.push_back(worker.name);
+        }
+    }
+    if (losers.empty()) return;
+    const auto stored =
+        require_shared_state(exam.database(), exam.described().table, "").declarations();
+    for (const auto& [subject, names] : losers) {
+        const auto& winner = control::newest_declarer(workers, subject)->name;
+        if (!names.empty())
+            exam.add_example(
+                {"declarations_differ",
+                 Severity::info,
+                 "live processes disagree on a limit or a schedule, and the one that has started last wins",
+                 {{"declaration", subject},
+                  {"winner", winner},
+                  {"others", sql::joined(names, ", ")}},
+                 "unless a deploy is under way, give all processes the same declaration"});
+        if (!stored.contains(subject))
+            exam.add_example(
+                {"declaration_overridden",
+                 Severity::info,
+                 "a declared limit or schedule does not apply, because an operator has overridden it or its row is gone",
+                 {{"declaration", subject}, {"declared by", winner}},
+                 "to end an override, run \"rowq limit --delete\" or \"rowq schedule delete\""});
+    }
 }
 
 // A pause is deliberate, but easily forgotten. It becomes a warning once it holds jobs up.

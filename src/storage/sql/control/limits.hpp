@@ -10,11 +10,13 @@ namespace rowq::detail::sql {
 struct LimitSql {
     explicit LimitSql(const ControlSql& control);
 
-    // -> queue, per key (0 or 1), concurrency, jobs per period, period in ms, burst, declaration
-    db::Query select_limits;
-    // Takes the columns of select_limits. A NULL declaration keeps the stored one.
-    db::Query upsert_limit;
-    db::Query delete_limit; // (queue, per key)
+    // A "limit" is queue, per key (0 or 1), concurrency, jobs per period, period in ms, burst and
+    // declaration. One that was deleted has neither a concurrency nor a rate.
+    db::Query select_limits;         // -> limit, time of the change in ms
+    db::Query upsert_limit;          // (limit)
+    db::Query insert_limit;          // (limit); keeps an existing row
+    db::Query update_declared_limit; // (limit); keeps an operator's setting
+    db::Query end_override;          // (queue, per key); changes only an operator's setting
 
     // (queue, JSON array of [usage row]) -> for each element: the time, version, refill time, shares
     // and the usage row's id. Only the time and that id if the row does not exist.

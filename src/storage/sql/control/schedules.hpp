@@ -12,19 +12,12 @@
 
 namespace rowq::detail::sql {
 
-inline constexpr std::string_view schedules_table = "rowq_schedules";
-
-// The column `error` says why a due run has no job. This value stands for ScheduleInfo::retired.
-inline constexpr std::string_view retired_mark = "no running process declares it";
-
 // The server ends a session that keeps a schedule locked for this long without sending anything.
 inline constexpr std::chrono::seconds max_schedule_lock_idle{5};
 
-// The columns and keys of rowq_schedules that follow table_name.
-[[nodiscard]] std::vector<std::string> schedule_columns(const ControlSql& control);
-
 // Each comment gives the parameters in parentheses, and the result columns after the arrow. A "row"
-// is name, revision, next_ms, definition, payload, last_ms, last_job, skipped_ms, error.
+// is name, revision, next_ms, definition, payload, last_ms, last_job, skipped_ms, error, progress,
+// declaration, is_retired.
 struct ScheduleSql {
     explicit ScheduleSql(const ControlSql& control);
 
@@ -36,24 +29,18 @@ struct ScheduleSql {
     db::Query select_distant;  // -> name, revision, next_ms, the time, definition; if over 1 s away
     db::Query select_stats;    // -> all, not paused, failing, how long the earliest has been due
 
-    db::Query insert;       // (name, next_ms, definition, payload)
-    db::Query redefine;     // (name, revision, next_ms, definition, payload)
-    db::Query set_next;     // (name, revision, next_ms)
-    db::Query rename;       // (name, revision, next_ms, the new name)
+    db::Query insert;       // (name, next_ms, definition, payload, declaration)
+    db::Query redefine;     // (name, revision, next_ms, progress, definition, payload, declaration)
+    db::Query set_next;     // (name, revision, next_ms, progress)
+    db::Query rename;       // (name, revision, next_ms, progress, the new name)
     db::Query retire;       // (name, revision), unless it has an error
     db::Query record_error; // (name, revision, error)
     db::Query remove;       // (name)
-
-    // A schedule's cron::Progress is a row of rowq_requests, because older versions reject additions
-    // to a definition, and a new column would need a migration. Its table_name is "/" and that of
-    // the job table, so that workers do not read it with their requests.
-    db::Query select_progress; // (key) -> text
-    db::Query save_progress;   // (key, text)
-    db::Query remove_progress; // (key)
+    db::Query end_override; // (name); changes only an operator's schedule
 
     // The transaction that enqueues.
     db::Query lock; // (name, revision) -> a row, unless it has changed or is locked
-    // (name, revision, next_ms, last_ms, last_job, skipped_ms)
+    // (name, revision, next_ms, progress, last_ms, last_job, skipped_ms)
     db::Query advance;
 
     std::string grants; // the privileges that a user needs, for messages

@@ -277,7 +277,7 @@ Probe mysql_public_write_access(const TableSql& t) {
         .fix = "CONCAT('REVOKE ALL ON ', target, ' FROM ', account)",
         .from = fmt::format(
             fmt::runtime(open_grants), fmt::arg("schema", schema_of(t)),
-            fmt::arg("names", own_table_names(db::Kind::mysql, t)),
+            fmt::arg("names", own_table_names(t)),
             fmt::arg("quoted_schema", "CONCAT('`', REPLACE(table_schema, '`', '``'), '`')"),
             fmt::arg("quoted_table", "CONCAT('`', REPLACE(table_name, '`', '``'), '`')"))};
 }

@@ -2,11 +2,13 @@
 
 #include "model/table/shards.hpp"
 #include "storage/sql/control/control_tables.hpp"
-#include "storage/sql/control/schedules.hpp"
 #include "storage/sql/text.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include <algorithm>
+#include <iterator>
 
 namespace rowq::detail::sql {
 
@@ -20,11 +22,10 @@ std::string citus_relation(std::string_view table) {
 }
 
 // Selects the control tables beside the job table that every node needs, and that are IN or NOT IN
-// Citus's metadata. The others are joined with ordinary job tables, and serve no table with shards.
+// Citus's metadata.
 std::string shared_tables(std::string_view table, std::string_view is_managed) {
-    const std::array<std::string_view, 10> names{
-        migrations_table, registrations_table, pauses_table, requests_table,  workers_table,
-        counters_table,   limit_usage_table,   limits_table, schedules_table, history_table};
+    std::vector<std::string_view> names;
+    std::ranges::copy_if(control_tables, std::back_inserter(names), is_on_every_node);
     return fmt::format(
         "SELECT oid FROM pg_class WHERE relname IN ('{}') AND relnamespace = (SELECT relnamespace"
         " FROM pg_class WHERE oid = {}) AND oid {} (SELECT logicalrelid FROM pg_dist_partition)",
@@ -32,6 +33,12 @@ std::string shared_tables(std::string_view table, std::string_view is_managed) {
 }
 
 } // namespace
+
+// The others are joined with ordinary job tables, and serve no table with shards.
+bool is_on_every_node(std::string_view control_table) {
+    constexpr std::array local{unique_windows_table, promises_table, waits_table, wakeups_table};
+    return std::ranges::count(local, control_table) == 0;
+}
 
 Statement select_citus_extension() { return Statement(std::string(has_citus_extension)); }
 

@@ -28,4 +28,7 @@ namespace rowq::detail::sql {
 // Gives each value of the standard table's shard column its own shard. Idempotent.
 [[nodiscard]] std::string distribute_table_ddl(std::string_view table);
 
+// Whether share_control_tables_ddl() makes this table available on the data nodes.
+[[nodiscard]] bool is_on_every_node(std::string_view control_table);
+
 } // namespace rowq::detail::sql

@@ -129,8 +129,7 @@ Probe pg_public_write_access(const TableSql& t) {
         .fix = "format('REVOKE ALL ON %s FROM %s%s%s', tables, roles, memberships, other_grants)",
         .from = fmt::format(
             fmt::runtime(open_tables), fmt::arg("job_table", any_relation(t)),
-            fmt::arg("name", literal(t.name)),
-            fmt::arg("names", own_table_names(db::Kind::postgres, t)),
+            fmt::arg("name", literal(t.name)), fmt::arg("names", own_table_names(t)),
             fmt::arg("role_may_write", may_write("r.name")),
             fmt::arg("group_may_write", may_write("m.roleid")),
             fmt::arg("all_may_write", may_write("'public'")))};

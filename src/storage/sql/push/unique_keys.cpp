@@ -219,10 +219,10 @@ Statement select_existing_jobs(
         list.push_back(
             as_ranges ? key + " BETWEEN " + value + " AND CONCAT(" + value + ", CHAR(0))" : value);
     }
-    const Sql cancelled =
-        t.dialect.exact_text(t.as_text(t.readable(t.table.column(Role::id)))) + " IN (SELECT " +
-        t.dialect.exact_text("job_id") + " FROM " + control.qualified(requests_table) +
-        " WHERE action NOT LIKE 'ended %' AND table_name = " + control.job_table_key() + ")";
+    const Sql cancelled = t.dialect.exact_text(t.as_text(t.readable(t.table.column(Role::id)))) +
+                          " IN (SELECT " + t.dialect.exact_text("job_id") + " FROM " +
+                          control.qualified(cancel_requests_table) +
+                          " WHERE table_name = " + control.job_table_key() + ")";
     const auto select = [&](const Sql& matches) {
         return "SELECT " + t.id + ", " + key + ", " + rank_of(t) + ", NOT (" + is_unleased(t) +
                ") AS rowq_running, " + has_ended(t) + " OR " + cancelled + " AS rowq_ending, " +
@@ -299,7 +299,7 @@ UniqueWindowSql::UniqueWindowSql(const ControlSql& control) {
     const auto query = [&](const std::string& text) {
         const auto p = [&](std::size_t number) { return control.dialect().placeholder(number); };
         return db::Query(fmt::format(
-            fmt::runtime(text), control.qualified(unique_keys_table), p(1), p(2), p(3), p(4),
+            fmt::runtime(text), control.qualified(unique_windows_table), p(1), p(2), p(3), p(4),
             fmt::arg("table", control.job_table_key())));
     };
     const std::string row = " WHERE table_name = {table} AND queue = {1} AND unique_key = {2}";
@@ -307,14 +307,14 @@ UniqueWindowSql::UniqueWindowSql(const ControlSql& control) {
     reserve = query(
         "INSERT INTO {0} (table_name, queue, unique_key) VALUES ({table}, {1}, {2})" +
         control.on_duplicate(
-            "unique_key, queue, table_name", control.pick("revision = 0 WHERE false", "", "")));
+            "unique_key, queue, table_name", control.pick("end_us = 0 WHERE false", "", "")));
     find = query(
-        "SELECT job_id, window_end_us FROM {0}" + row +
+        "SELECT job_id, end_us FROM {0}" + row +
         std::string(control.dialect().row_lock(RowChange::keeps_keys)));
-    open = query("UPDATE {0} SET job_id = {3}, window_end_us = {4}, check_us = {4}" + row);
+    open = query("UPDATE {0} SET job_id = {3}, end_us = {4}" + row);
     ended = query("SELECT queue, unique_key FROM {0} WHERE table_name = {table}"
-                  " AND check_us <= {1} AND window_end_us <= {1} ORDER BY check_us LIMIT {2}");
-    erase = query("DELETE FROM {0}" + row + " AND window_end_us <= {3}");
+                  " AND end_us <= {1} ORDER BY end_us LIMIT {2}");
+    erase = query("DELETE FROM {0}" + row + " AND end_us <= {3}");
 }
 
 } // namespace rowq::detail::sql

@@ -17,7 +17,6 @@
 
 namespace rowq::detail::sql {
 
-inline constexpr std::string_view unique_keys_table = "rowq_unique_keys";
 inline constexpr std::size_t max_unique_key_bytes = 255;
 inline constexpr std::string_view generated_queue_column = "unique_queue"; // see galera_index_ddl()
 
@@ -82,7 +81,7 @@ struct UniqueJobSql {
     Statement promote;   // moves a deferred job to rank 0
 };
 
-// A window outlasts its job, so it is a row of rowq_unique_keys. The comments give the parameters.
+// A window outlasts its job, so it is a row of rowq_unique_windows. The comments give the parameters.
 // Times are microseconds since 1970.
 struct UniqueWindowSql {
     explicit UniqueWindowSql(const ControlSql& control);

@@ -59,10 +59,9 @@ Probe connection_headroom_probe(std::string fix, std::string from) {
         .from = std::move(from)};
 }
 
-std::string own_table_names(db::Kind kind, const TableSql& t) {
+std::string own_table_names(const TableSql& t) {
     std::string list = literal(t.table.relation());
-    for (const auto& step : ControlSql(kind, t.table.name()).migrations())
-        list += ", " + literal(step.table);
+    for (const auto table : control_tables) list += ", " + literal(table);
     return list;
 }
 
@@ -132,13 +131,19 @@ std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const Contro
     };
     const Verbs every{"SELECT", "INSERT", "UPDATE", "DELETE"};
 
+    begin("the checks at their start");
+    need_on(control.qualified(migrations_table), "schema_version", {"SELECT"});
+    need(registrations_table, {"SELECT"});
     begin("heartbeats");
     need(workers_table, every);
     need(counters_table, every);
+    need(maintenance_leases_table, every);
+    begin("the history");
     need(history_table, every);
+    need(history_settings_table, {"SELECT"});
     begin("pauses and cancels");
-    need(pauses_table, {"SELECT"});
-    need(requests_table, {"SELECT", "DELETE"});
+    need(pauses_table, {"SELECT", "DELETE"});
+    need(cancel_requests_table, {"SELECT", "DELETE"});
     begin("limits", limits_table);
     need(limit_usage_table, every);
     begin("schedules", schedules_table);
@@ -151,7 +156,7 @@ std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const Contro
     if (!t.has(Role::unique_key)) return all;
     begin("unique jobs");
     need_on(t.name, t.column(Role::unique_slot), {"UPDATE", "DELETE"});
-    need(unique_keys_table, {"SELECT", "DELETE"});
+    need(unique_windows_table, {"SELECT", "DELETE"});
     return all;
 }
 

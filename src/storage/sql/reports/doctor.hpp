@@ -108,7 +108,7 @@ enum class LockWaits : std::uint8_t { included, excluded };
 [[nodiscard]] Probe unsafe_durability_probe(std::string from);
 
 // The names of the job table and the control tables, as a list of literals.
-[[nodiscard]] std::string own_table_names(db::Kind kind, const TableSql& t);
+[[nodiscard]] std::string own_table_names(const TableSql& t);
 
 // The statements that show a plan. They run in one transaction.
 struct ExplainScript {

@@ -31,7 +31,6 @@ std::string create_with_columns(
     const auto add = [&](const std::string& column) { text += ",\n    " + column; };
     add("queue " + types.name + " NOT NULL DEFAULT 'default'");
     add("kind " + types.name);
-    // never_ordered_keys() relies on the position of this column.
     add("partition_key " + types.name + (orders_by_key(options.ordering()) ? " NOT NULL" : ""));
     add("priority " + types.integer + " NOT NULL DEFAULT 0");
     add("retry_after " + types.time + " NOT NULL DEFAULT " + types.now);
@@ -237,17 +236,6 @@ std::optional<ConcurrentIndex> concurrent_index(
     return ConcurrentIndex{
         "SELECT 1 FROM " + quoted_table + " LIMIT 1 OFFSET 10000",
         index_ddl.insert(clause, "CONCURRENTLY "), "REINDEX INDEX CONCURRENTLY " + name};
-}
-
-bool never_ordered_keys(const TableSpec& table, const Catalog& catalog) {
-    constexpr std::array<std::string_view, 5> layout{
-        "queue", "kind", "partition_key", "priority", "retry_after"};
-    const auto has_name = [](const CatalogColumn& column, auto name) {
-        return column.name == name;
-    };
-    const auto end = catalog.columns.end();
-    return table.column(Role::partition_key) == "partition_key" && is_standard_table(catalog) &&
-           std::search(catalog.columns.begin(), end, layout.begin(), layout.end(), has_name) != end;
 }
 
 } // namespace rowq::detail::sql

@@ -47,11 +47,6 @@ struct ConcurrentIndex {
 [[nodiscard]] std::optional<ConcurrentIndex> concurrent_index(
     const Dialect& dialect, const TableSpec& table, std::string index_ddl);
 
-// Whether the partition key is that of a standard table which was created after rowq 0.10, so that no
-// application can rely on the order that 0.10 gave it. The column's position tells, because the table
-// may have no registration.
-[[nodiscard]] bool never_ordered_keys(const TableSpec& table, const Catalog& catalog);
-
 // For a standard table from before kinds existed.
 [[nodiscard]] std::string add_kind_column_ddl(const Dialect& dialect, std::string_view table);
 

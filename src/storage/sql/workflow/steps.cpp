@@ -19,12 +19,8 @@ static Sql where_job_may_go_on(
     const WorkflowSql& w, const Id& job, int attempt, bool reads_requests) {
     Sql condition = "1 = 1";
     if (reads_requests)
-        condition =
-            "NOT EXISTS (SELECT 1 FROM " + w.control().qualified(requests_table) +
-            where(
-                {w.table_key(), fmt::format("action IN ('{}')", fmt::join(cancel_actions, "', '")),
-                 "job_id = " + Sql::value(rowq::to_string(job))}) +
-            ")";
+        condition = "NOT EXISTS (SELECT 1 FROM " + w.control().qualified(cancel_requests_table) +
+                    where({w.table_key(), "job_id = " + Sql::value(rowq::to_string(job))}) + ")";
     if (w.table().uses(ClaimStrategy::lease)) {
         Sql is_held = w.table().column(Role::locked_until) + " IS NOT NULL";
         if (w.table().has(Role::attempt))

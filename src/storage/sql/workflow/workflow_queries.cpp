@@ -98,8 +98,8 @@ Statement select_running_attempts(const WorkflowSql& w, std::span<const Id> jobs
 
 Statement select_jobs_to_cancel(const WorkflowSql& w) {
     return fmt::format(
-        "SELECT job_id FROM {} WHERE {} AND action IN ('{}')",
-        w.control().qualified(requests_table), w.table_key(), fmt::join(cancel_actions, "', '"));
+        "SELECT job_id FROM {} WHERE {}", w.control().qualified(cancel_requests_table),
+        w.table_key());
 }
 
 } // namespace rowq::detail::sql

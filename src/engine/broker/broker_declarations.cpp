@@ -1,7 +1,4 @@
-#include "engine/broker/broker_schedules.hpp"
-
-#include "engine/cron/definition.hpp"
-#include "engine/cron/schedule_changes.hpp"
+#include "engine/broker/broker_declarations.hpp"
 
 #include <algorithm>
 #include <set>
@@ -10,66 +7,49 @@
 
 namespace rowq::detail::broker {
 
-namespace {
-
-std::vector<std::string> follow_renames(cron::ScheduleStore& store, const cron::Declarations& own) {
-    constexpr std::size_t page_size = 500;
-    std::vector<std::string> messages;
-    for (std::string after;;) {
-        const auto page = store.page(after, page_size).found;
-        for (const auto& stored : page) {
-            if (auto message = cron::follow_rename(store, own, stored.info))
-                messages.push_back(std::move(*message));
-        }
-        if (page.size() < page_size) return messages;
-        after = page.back().info.schedule.name;
-    }
-}
-
-} // namespace
-
-void BrokerSchedules::declare(TableSpec table, Schedule schedule) {
-    const auto table_name = table.name();
-    const auto name = schedule.name;
+void BrokerDeclarations::declare(
+    const TableSpec& table, const std::variant<Schedule, Limit>& declaration) {
+    const auto [entry, is_new] = declared_.try_emplace(table.name(), TableDeclarations{table});
+    auto& declared = entry->second;
     try {
-        cron::check_schedule(schedule);
-        auto& declared =
-            declared_.try_emplace(table_name, Declared{std::move(table)}).first->second;
-        if (!declared.schedules.try_emplace(name, std::move(schedule)).second)
-            throw Error(ErrorCode::invalid_config, "it is declared twice: use another name");
-    } catch (const Error& error) {
-        throw cron::about_schedule(error, name).at(table_name, "");
+        std::visit([&](const auto& one) { declared.add(table, one); }, declaration);
+    } catch (const Error&) {
+        if (is_new) declared_.erase(entry);
+        throw;
     }
 }
 
-void BrokerSchedules::check(db::Database& database, const PushEffectsByTable& effects) const {
-    for (const auto& [name, declared] : declared_) store(database, effects, declared, true);
+void BrokerDeclarations::check(db::Database& database, const PushEffectsByTable& effects) const {
+    for (const auto& [name, declared] : declared_) declared.check(database, effects);
 }
 
-void BrokerSchedules::open(
+void BrokerDeclarations::open(
     const runtime::Runtime& runtime, db::Database& database, const PushEffectsByTable& effects,
     notify::Notifier& notifier, const BrokerConfig& options,
     const std::deque<consume::SubscriptionConfig>& subscriptions, const control::TablePolls& polls,
     const std::function<bool(std::string_view table)>& may_have_control_tables) {
-    runners_.clear();
     if (!options.use_control_tables && !declared_.empty())
         throw Error(
             ErrorCode::invalid_config,
-            "schedules are stored in the control tables: remove use_control_tables(false)");
+            "limits and schedules are stored in the control tables: remove use_control_tables(false)");
     const auto warn = [&options](std::string_view table, std::string_view text) {
         options.observer->on(
             {.kind = Event::Kind::warning, .subscription = table, .table = table, .text = text});
     };
-    for (const auto& [name, declared] : declared_) {
-        for (const auto& renamed : store(database, effects, declared)) warn(name, renamed);
-    }
+    check(database, effects);
 
     // A broker that drains must run out of jobs, so it does not add any.
-    const auto drains = [](const auto& config) { return config.options->drain || config.only_job; };
-    if (!options.use_control_tables || std::ranges::any_of(subscriptions, drains)) return;
-
+    const bool drains = std::ranges::any_of(
+        subscriptions, [](const auto& config) { return config.options->drain || config.only_job; });
     std::set<std::string> tables;
-    for (const auto& [name, declared] : declared_) tables.insert(name);
+    for (const auto& [name, declared] : declared_) {
+        if (!declared.schedules.empty()) tables.insert(name);
+        declarers_.try_emplace(
+            name, runtime, database, polls.at(name), effects, *options.observer, declared);
+        declarers_.at(name).declare(!drains);
+    }
+    if (!options.use_control_tables || drains) return;
+
     for (const auto& config : subscriptions) tables.insert(config.table.name());
     for (const auto& table : tables) {
         cron::ScheduleRunner::Callbacks callbacks;
@@ -98,7 +78,7 @@ void BrokerSchedules::open(
 
 // Descriptions of one table may differ. Among those that have the columns for the schedule, prefers
 // the one that it was declared with, then that of its queue's subscription, then the fullest.
-const TableSpec& BrokerSchedules::description(
+const TableSpec& BrokerDeclarations::description(
     const std::string& table, const Schedule& schedule,
     const std::deque<consume::SubscriptionConfig>& subscriptions) const {
     std::map<std::tuple<bool, int, std::size_t>, const TableSpec*> ranked;
@@ -119,26 +99,10 @@ const TableSpec& BrokerSchedules::description(
     return *ranked.rbegin()->second;
 }
 
-std::vector<std::string> BrokerSchedules::store(
-    db::Database& database, const PushEffectsByTable& effects, const Declared& declared,
-    bool dry_run) try {
-    const auto limits = database.lock_limits(default_lock_timeout);
-    cron::ScheduleStore stored(database, declared.table.name(), limits);
-    stored.require();
-    const cron::ScheduledJobs jobs(database, declared.table, effects, limits);
-    std::vector<std::string> renamed;
-    if (!dry_run) renamed = follow_renames(stored, declared.schedules);
-    for (const auto& [name, schedule] : declared.schedules) try {
-            if (dry_run)
-                jobs.check(schedule);
-            else
-                cron::save(stored, jobs, schedule, true);
-        } catch (const Error& error) {
-            throw cron::about_schedule(error, name);
-        }
-    return renamed;
-} catch (const Error& error) {
-    throw error.at(declared.table.name(), "");
+void BrokerDeclarations::withdraw() {
+    for (auto& [name, declarer] : declarers_) declarer.withdraw();
+    declarers_.clear();
+    runners_.clear();
 }
 
 } // namespace rowq::detail::broker

@@ -1,6 +1,7 @@
-// The schedules that a broker declares, and the runners for the tables that it uses.
+// The limits and schedules that a broker declares, and the runners of the schedules of its tables.
 #pragma once
 
+#include "engine/broker/declarer.hpp"
 #include "engine/consume/subscription_config.hpp"
 #include "engine/cron/schedule_runner.hpp"
 #include "engine/notify/notifier.hpp"
@@ -11,45 +12,42 @@
 #include <list>
 #include <map>
 #include <string>
+#include <variant>
 
 namespace rowq::detail::broker {
 
 // Not thread safe.
-class BrokerSchedules {
+class BrokerDeclarations {
 public:
-    // Throws `invalid_config` if the schedule is invalid or its name has been declared.
-    void declare(TableSpec table, Schedule schedule);
+    // Throws as TableDeclarations::add().
+    void declare(const TableSpec& table, const std::variant<Schedule, Limit>& declaration);
 
     // Throws as open() would, but stores nothing.
     void check(db::Database& database, const PushEffectsByTable& effects) const;
 
-    // Stores the declared schedules and creates the runners. Throws Error if a schedule does not fit
-    // its table or cannot be stored; it may then be called again. The arguments must outlive this
-    // object.
+    // Stores the declarations and creates the runners. Throws Error if a schedule does not fit its
+    // table, or storing fails. The arguments must outlive this object.
     void open(
         const runtime::Runtime& runtime, db::Database& database, const PushEffectsByTable& effects,
         notify::Notifier& notifier, const BrokerConfig& options,
         const std::deque<consume::SubscriptionConfig>& subscriptions,
         const control::TablePolls& polls,
         const std::function<bool(std::string_view table)>& may_have_control_tables);
+    // Call if open() or a later part of the start fails. open() may then be called again.
+    void withdraw();
 
+    [[nodiscard]] std::map<std::string, Declarer, std::less<>>& declarers() noexcept {
+        return declarers_;
+    }
     [[nodiscard]] std::list<cron::ScheduleRunner>& runners() noexcept { return runners_; }
 
 private:
-    struct Declared {
-        TableSpec table;
-        cron::Declarations schedules = {};
-    };
-
-    // Returns a message for each schedule that it has renamed.
-    static std::vector<std::string> store(
-        db::Database& database, const PushEffectsByTable& effects, const Declared& declared,
-        bool dry_run = false);
     [[nodiscard]] const TableSpec& description(
         const std::string& table, const Schedule& schedule,
         const std::deque<consume::SubscriptionConfig>& subscriptions) const;
 
-    std::map<std::string, Declared> declared_; // by the table's name
+    std::map<std::string, TableDeclarations> declared_;      // by the table's name
+    std::map<std::string, Declarer, std::less<>> declarers_; // likewise
     std::list<cron::ScheduleRunner> runners_;
 };
 

@@ -1,4 +1,7 @@
-"""Creates the job table and the control tables. Reversing it keeps them, with their jobs."""
+"""Creates the job table and the control tables, or converts those of rowq 0.11.
+
+Reversing it keeps them, with their jobs.
+"""
 
 from typing import Any
 

@@ -1,0 +1,184 @@
+#include "engine/control/installation.hpp"
+
+#include "engine/control/conversion.hpp"
+#include "engine/control/shared_state.hpp"
+#include "foundation/base/value_conversions.hpp"
+#include "storage/sql/control/migrations.hpp"
+#include "storage/sql/postgres/citus.hpp"
+
+#include <rowq/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+namespace rowq::detail::control {
+
+namespace {
+
+constexpr std::string_view default_job_table = "rowq_jobs";
+
+// The tables whose names start with "rowq", and whether each has its primary key.
+std::map<std::string, bool, std::less<>> visible_tables(Schema& schema) {
+    const auto rows = schema.read(schema.statements().select_control_tables());
+    std::map<std::string, bool, std::less<>> tables;
+    for (std::size_t i = 0; i < rows.rows(); ++i)
+        tables[as_text(rows.at(i, 0)).value_or("")] = as_bool(rows.at(i, 1)) == true;
+    return tables;
+}
+
+// MySQL does not list a table on which the user has no privilege.
+bool is_hidden(Schema& schema, std::string_view table) try {
+    if (schema.statements().is_mysql())
+        static_cast<void>(schema.read(schema.statements().select_nothing_from(table)));
+    return false;
+} catch (const Error& error) {
+    if (!is_unavailable(error)) throw;
+    return error.cause() == ErrorCause::permission_denied;
+}
+
+bool is_data_node(Schema& schema) {
+    const auto citus = schema.citus_table();
+    return citus && !citus->on_coordinator;
+}
+
+std::vector<std::string> read_names(Schema& schema, const std::string& statement) {
+    std::vector<std::string> names;
+    for (const auto& value : schema.read(statement).values)
+        names.push_back(as_text(value).value_or(""));
+    return names;
+}
+
+} // namespace
+
+std::optional<int> compatible_version(Schema& schema) {
+    if (schema.locate(sql::migrations_table) != TableAccess::readable) return std::nullopt;
+    const auto row = schema.read(sql::select_schema_version(schema.statements()));
+    const auto version = [&](std::size_t column) {
+        return static_cast<int>(
+            std::clamp<std::int64_t>(as_integer(row.at(0, column)).value_or(0), 0, INT32_MAX));
+    };
+    if (version(1) <= sql::schema_version) return version(0);
+    throw Error(
+        ErrorCode::invalid_config,
+        fmt::format(
+            "the control tables are at version {}, and need a rowq that knows at least version {}, "
+            "but this one knows {}: upgrade rowq",
+            version(0), version(1), sql::schema_version),
+        {.table = schema.job_table()});
+}
+
+Installation inspect(Schema& schema) {
+    const auto version = compatible_version(schema);
+    const auto tables = visible_tables(schema);
+    if (std::ranges::none_of(sql::control_tables, [&](auto name) { return tables.contains(name); }))
+        return {.gap = "the control tables are missing"};
+    Installation found{true, version.value_or(0)};
+    for (const auto name : sql::control_tables) {
+        if (const auto table = tables.find(name); table != tables.end()) {
+            if (!table->second)
+                found.gap = fmt::format("the control table {} has no primary key", name);
+        } else if (
+            (sql::is_on_every_node(name) || !is_data_node(schema)) && !is_hidden(schema, name)) {
+            found.gap = fmt::format("the control table {} is missing", name);
+        }
+        if (!found.gap.empty()) return found;
+    }
+    if (version && *version < sql::schema_version)
+        found.gap =
+            fmt::format("the control tables have not reached version {}", sql::schema_version);
+    return found;
+}
+
+void require_no_workers(Schema& schema, std::string_view action) {
+    const auto live = schema.read(sql::select_live_workers(schema.statements()));
+    if (live.rows() == 0) return;
+    const auto first = [&](std::size_t column) {
+        return printable(as_text(live.at(0, column)).value_or(""));
+    };
+    throw Error(
+        ErrorCode::invalid_config,
+        fmt::format(
+            "cannot {} while worker {} runs rowq {} on the table {}: stop the workers of all job tables in "
+            "this schema ({} running); one that was killed counts for another 15 s",
+            action, first(0), first(1), first(2), live.rows()));
+}
+
+MigrateResult migrate(Schema& schema) try {
+    MigrateResult result{.known_version = sql::schema_version};
+    const auto citus = schema.citus_table();
+    const bool on_data_node = citus && !citus->on_coordinator;
+    result.converted = !on_data_node && convert_from_0_11(schema);
+    const auto found = inspect(schema);
+    result.version = std::max(found.version, sql::schema_version);
+    // All migrations are repeated, which also brings back a table that has been dropped.
+    if (!found.gap.empty() || found.version < sql::schema_version) {
+        if (on_data_node) // new tables would exist on this node only
+            throw Error(
+                ErrorCode::invalid_config,
+                "this server is a Citus data node: migrate on the coordinator");
+        for (const auto& migration : sql::migrations(schema.statements())) {
+            for (const auto& statement : migration.statements) schema.alter(statement);
+            result.applied.push_back(migration.version);
+        }
+    }
+    if (citus && !on_data_node) schema.write(sql::share_control_tables_ddl(schema.job_table()));
+    return result;
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::permission_denied || error.code() == ErrorCode::connect) throw;
+    throw Error(
+        error.code(),
+        "the database user may not create or use rowq's control tables: migrate as their owner, "
+        "or give an administrator the output of \"rowq migrate --print\"",
+        error.details());
+}
+
+std::vector<std::string> migration_sql(const Schema& schema) {
+    std::vector<std::string> all;
+    if (const auto guard = schema.statements().require_job_table_schema()) all.push_back(*guard);
+    for (const auto& migration : sql::migrations(schema.statements()))
+        all.insert(all.end(), migration.statements.begin(), migration.statements.end());
+    return all;
+}
+
+// Any table may be gone already, after a call that was interrupted.
+UninstallResult uninstall(Schema& schema, const UninstallOptions& options) {
+    const auto refuse = [](const std::string& reason) {
+        throw Error(ErrorCode::invalid_config, "cannot uninstall rowq, because " + reason);
+    };
+    if (inspect(schema).version > sql::schema_version)
+        refuse("a newer version may have added tables: use that version");
+    const auto& statements = schema.statements();
+    const auto tables = visible_tables(schema);
+    if (tables.contains(sql::workers_table)) require_no_workers(schema, "uninstall rowq");
+
+    UninstallResult result;
+    if (tables.contains(sql::registrations_table))
+        result.kept = read_names(schema, sql::select_registered_tables(statements));
+    if (tables.contains(sql::waits_table))
+        result.losing_jobs = read_names(schema, sql::select_tables_with_waiting_jobs(statements));
+    if (is_standard_table(schema.catalog_of(default_job_table))) {
+        result.dropped.emplace_back(default_job_table);
+        std::erase(result.kept, default_job_table);
+        std::erase(result.losing_jobs, default_job_table);
+        if (schema.read(sql::select_any_row(statements, default_job_table)).rows() > 0)
+            result.losing_jobs.emplace_back(default_job_table);
+    }
+    for (const auto name : sql::control_tables) {
+        if (tables.contains(name)) result.dropped.emplace_back(name);
+    }
+    if (options.dry_run) return result;
+
+    if (!result.losing_jobs.empty() && !options.discard_jobs)
+        refuse(fmt::format(
+            "jobs of the table {} would be deleted or never wake: finish or delete them first, or "
+            "agree with discard_jobs (--discard-jobs)",
+            printable(result.losing_jobs.front())));
+    for (const auto& name : result.dropped) schema.alter(sql::drop_table(statements, name));
+    if (statements.kind() == db::Kind::postgres)
+        schema.alter(sql::drop_notify_function(statements));
+    return result;
+}
+
+} // namespace rowq::detail::control

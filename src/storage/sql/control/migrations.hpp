@@ -1,0 +1,49 @@
+// The definitions of the control tables, and the statements that create and remove them.
+#pragma once
+
+#include "storage/sql/control/control_tables.hpp"
+
+namespace rowq::detail::sql {
+
+// The version of the last of migrations().
+inline constexpr int schema_version = 1;
+
+struct TableDefinition {
+    std::string_view name;
+    std::vector<std::string> columns; // each is a name, a space and a type
+    std::string primary_key;
+    std::vector<IndexParts> indexes = {};
+};
+
+// The tables of version 1.
+[[nodiscard]] std::vector<TableDefinition> baseline_tables(const ControlSql& control);
+// Creates the table and its indexes, as far as they are missing.
+[[nodiscard]] std::vector<std::string> create_control_table(
+    const ControlSql& control, const TableDefinition& table);
+// On MySQL, fails if the index exists.
+[[nodiscard]] std::string create_control_index(
+    const ControlSql& control, std::string_view table, const IndexParts& index);
+
+struct Migration {
+    int version = 0;
+    std::vector<std::string> statements; // the last one records the version
+};
+
+[[nodiscard]] std::vector<Migration> migrations(const ControlSql& control); // in ascending order
+
+// Selects the version of the control tables, and the oldest version with which they are compatible.
+[[nodiscard]] std::string select_schema_version(const ControlSql& control);
+
+// These concern all job tables of the schema.
+// Selects the name, the version of rowq and the job table of each live worker.
+[[nodiscard]] std::string select_live_workers(const ControlSql& control);
+[[nodiscard]] std::string select_registered_tables(const ControlSql& control); // their names
+// Selects the name of each job table that has jobs which only the control tables can wake.
+[[nodiscard]] std::string select_tables_with_waiting_jobs(const ControlSql& control);
+
+[[nodiscard]] std::string select_any_row(const ControlSql& control, std::string_view table);
+[[nodiscard]] std::string drop_table(const ControlSql& control, std::string_view table);
+// PostgreSQL only: drops the function of postgres_notify_trigger_ddl(), with its triggers.
+[[nodiscard]] std::string drop_notify_function(const ControlSql& control);
+
+} // namespace rowq::detail::sql

@@ -75,6 +75,8 @@ struct RunRecord {
     std::optional<std::string> payload = {};
     std::string headers = "{}";     ///< JSON text; kept along with the payload
     bool payload_truncated = false; ///< the payload or the headers were cut or left out
+    /// Tells the job from others that have had its id. Opaque. Empty without a `created_at` column.
+    std::string incarnation = {};
 
     /// When the handler started. Empty if `run_time` is.
     [[nodiscard]] std::optional<Timestamp> started_at() const {
@@ -86,7 +88,8 @@ struct RunRecord {
 
 /// Selects records. A record must meet every condition that is set.
 struct RunFilter {
-    std::optional<Id> job = {};             ///< an integer id may be given as text
+    /// The newest job that has had this id. An integer id may be given as text.
+    std::optional<Id> job = {};
     std::optional<std::string> queue = {};  ///< the exact queue
     std::optional<std::string> kind = {};   ///< the exact kind; "" selects jobs without one
     std::vector<RunOutcome> outcomes = {};  ///< any of these; default: all

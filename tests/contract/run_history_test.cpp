@@ -170,6 +170,19 @@ TEST_P(RunHistory, has_interruptions_expiries_and_the_actions_of_operators) {
     EXPECT_EQ(newest().payload, "x");
 }
 
+TEST_P(RunHistory, takes_an_id_for_the_newest_job_that_has_had_it) {
+    const Id id = push("to ann");
+    drain([](const std::string&) { return drop(); });
+    push("to bob", {.delay = 1h});
+    session().run("UPDATE rowq_jobs SET id = " + rowq::to_string(id));
+    EXPECT_EQ(outcomes({id}), "");
+    admin->retry_now({.ids = {id}});
+    EXPECT_EQ(outcomes({id}), "retried");
+    drain([](const std::string&) {});
+    EXPECT_EQ(outcomes({id}), "retried succeeded");
+    EXPECT_EQ(outcomes({.search = "ann"}), "dropped");
+}
+
 TEST_P(RunHistory, may_be_missing) {
     expect_jobs_to_finish(
         [&] { session().run("ALTER TABLE rowq_history RENAME TO elsewhere"); },

@@ -73,7 +73,8 @@ history::Records find_crashes(const claim::Queue& queue, std::span<const Job* co
     std::vector<sql::Statement> queries;
     for (const Job* job : jobs) {
         queries.push_back(recorder.statements().select(
-            sql::ranges_for({job->id()}).front(), {}, records_per_job, false));
+            sql::records_of_job(job->id(), job->record->run.incarnation), {}, records_per_job,
+            false));
         if (needs_row(*job))
             queries.push_back(
                 sql::select_if_never_failed({queue.dialect, queue.table, catalog}, job->id()));

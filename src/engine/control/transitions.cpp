@@ -1,10 +1,8 @@
 #include "engine/control/transitions.hpp"
 
-#include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "engine/control/claim_guard.hpp"
+#include "engine/history/incarnation.hpp"
 #include "foundation/base/value_conversions.hpp"
-
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
@@ -27,8 +25,7 @@ std::vector<StoredJob> read_stored_jobs(const sql::TableSql& t, const db::Result
              .queue = text(2),
              .marker = lifecycle::Marker::in(row[7]),
              .has_wait_mark = lifecycle::is_wait_mark(due_at),
-             .incarnation =
-                 text(4).empty() ? "" : fmt::format("{:x}", claim::lock_number({text(4)})),
+             .incarnation = history::stored_incarnation(text(4)),
              .error = text(5),
              .ordered_key = text(6)});
     }

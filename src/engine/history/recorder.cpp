@@ -1,5 +1,6 @@
 #include "engine/history/recorder.hpp"
 
+#include "engine/history/incarnation.hpp"
 #include "foundation/base/json_object.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "foundation/base/worker_name.hpp"
@@ -140,6 +141,7 @@ std::shared_ptr<Record> Recorder::begin(
         LogTail(static_cast<std::size_t>(kept.log_bytes.value()))});
     auto& run = record->run;
     run.worker = worker_;
+    run.incarnation = stored_incarnation(job.incarnation);
     for (auto* key : {&run.partition_key, &run.unique_key}) {
         if (!*key || ((*key)->size() <= max_key_bytes && is_text_id(**key))) continue;
         *key = printable(shortened(**key, max_key_bytes));

@@ -1,5 +1,6 @@
 #include "operations/admin/history.hpp"
 
+#include "engine/control/transitions.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "operations/admin/job_tables.hpp"
 
@@ -48,6 +49,7 @@ public:
         }
         if (filter_.job) filter_.job = canonical_id(target, *filter_.job).value_or(*filter_.job);
         ranges_ = sql::ranges_for(filter_);
+        if (filter_.job) ranges_.front().incarnation = newest_incarnation(*filter_.job);
     }
 
     // Takes several statements, so that a search reports progress and none runs into its timeout.
@@ -114,7 +116,21 @@ private:
 
     [[nodiscard]] db::Result read(const sql::Statement& statement) const {
         return std::move(
-            read_unless_locked(target_.database, std::array{query::bind(statement, {})}).front());
+            read_unless_locked(
+                target_.database, std::array{query::bind(statement, {.now = target_.now})})
+                .front());
+    }
+
+    // The newest job with an id is the one in the table, or else that of the newest record.
+    [[nodiscard]] std::string newest_incarnation(const Id& job) const {
+        const auto last =
+            sql::HistorySql::read(read(sql_.select(sql::records_of_job(job), {}, 1, false)));
+        if (last.empty() || last.front().run.incarnation.empty() || !canonical_id(target_, job))
+            return {};
+        const auto t = target_.table_sql();
+        const auto rows =
+            control::read_stored_jobs(t, read(sql::select_listed_jobs({t}, {&job, 1})));
+        return rows.empty() ? last.front().run.incarnation : rows.front().incarnation;
     }
 
     [[nodiscard]] std::optional<Timestamp> time_of(

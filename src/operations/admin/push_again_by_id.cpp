@@ -22,7 +22,7 @@ PushResult push_again(
         throw Error(
             ErrorCode::not_found,
             fmt::format("the history has no record of {}: push a new job instead", name));
-    return push_again(broker, table, runs.front()); // an older one may be of a job that had its id
+    return push_again(broker, table, runs.front());
 }
 
 } // namespace rowq

@@ -148,6 +148,7 @@ std::vector<std::string> ControlSql::create_history() const {
          "log " + text,
          "headers " + text,
          "payload " + pick("bytea", "mediumblob", "blob"),
+         "incarnation " + pick("text", "varchar(16)", "text"),
          "PRIMARY KEY (table_name, ended_us, writer)"},
         {{"job_id", "(job_id, ended_us, writer)", ""},
          {"kind", "(kind, ended_us, writer)", "kind IS NOT NULL"},

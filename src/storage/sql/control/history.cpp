@@ -14,9 +14,9 @@ namespace {
 // In the order of append_run() and HistorySql::read().
 constexpr const char* summary_columns =
     "ended_us, writer, job_id, attempt, outcome, queue, kind, partition_key, unique_key, worker, priority,"
-    " run_us, wait_us, truncated, error";
+    " run_us, wait_us, truncated, error, incarnation";
 constexpr const char* content_columns = ", log, headers, payload";
-constexpr std::size_t values_per_run = 18;
+constexpr std::size_t values_per_run = 19;
 
 Value microseconds_of(Timestamp time) { return std::int64_t{time.time_since_epoch().count()}; }
 
@@ -48,6 +48,7 @@ void append_run(const RunRecord& run, std::int64_t writer, std::vector<Value>& v
         time ? add(std::int64_t{time->count()}) : add(Null());
     run.payload_truncated ? add(std::int64_t{1}) : add(Null());
     add_text(run.error);
+    add_text(run.incarnation);
     add_text(run.log);
     run.headers == "{}" ? add(Null()) : add(run.headers);
     run.payload ? add(copy_bytes(*run.payload)) : add(Null());
@@ -65,6 +66,13 @@ Sql and_unindexed(const std::vector<Sql>& conditions) {
 }
 
 } // namespace
+
+HistoryRange records_of_job(const Id& job, std::string incarnation) {
+    return {
+        .column = "job_id",
+        .value = indexed_name(rowq::to_string(job)),
+        .incarnation = std::move(incarnation)};
+}
 
 std::vector<HistoryRange> ranges_for(const RunFilter& filter) {
     const auto range = [&](std::string_view column, std::string_view value) {
@@ -156,8 +164,12 @@ Sql HistorySql::in_range(const HistoryRange& range) const {
                           " AND " + Sql::value(microseconds_of(range.last)) + " AND ";
     if (range.column.empty()) return in_period + own;
     const Sql in_partial_index = range.column == "outcome" ? " AND outcome <> 'succeeded'" : "";
+    const Sql same_job =
+        range.incarnation.empty()
+            ? Sql()
+            : "(incarnation IS NULL OR incarnation = " + Sql::value(range.incarnation) + ")";
     return in_period + range.column + " = " + Sql::value(range.value) + in_partial_index +
-           and_unindexed({own});
+           and_unindexed({own, same_job});
 }
 
 Sql HistorySql::from(const HistoryRange& range) const {
@@ -242,6 +254,7 @@ std::vector<StoredRun> HistorySql::read(const db::Result& rows) {
         run.wait_time = stored_duration(*next++);
         run.payload_truncated = number() != 0 || rows.columns < values_per_run;
         run.error = text();
+        run.incarnation = text();
         if (rows.columns < values_per_run) continue;
         run.log = text();
         run.headers = as_text(*next++).value_or("{}");

@@ -26,7 +26,10 @@ struct HistoryRange {
     std::string value = {};
     Timestamp first = {}; // inclusive, as is `last`
     Timestamp last = Timestamp::max();
+    std::string incarnation = {}; // leaves out the records that are known to have another one
 };
+
+[[nodiscard]] HistoryRange records_of_job(const Id& job, std::string incarnation = {});
 
 // The fewest ranges that contain all records which meet the filter. They have the same times, and do not overlap.
 [[nodiscard]] std::vector<HistoryRange> ranges_for(const RunFilter& filter);

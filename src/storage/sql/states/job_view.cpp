@@ -193,6 +193,10 @@ Sql select_stored_jobs(const JobView& view, std::string_view from) {
     return "SELECT " + columns + " FROM " + (from.empty() ? t.name : t.dialect.quote_table(from));
 }
 
+Statement select_listed_jobs(const JobView& view, std::span<const Id> ids) {
+    return view.t.statement(select_stored_jobs(view) + where({id_among(view.t, ids)}));
+}
+
 // IS TRUE keeps this a lookup by id.
 Statement select_marked_jobs(const JobView& view, std::span<const Id> ids) {
     const TableSql& t = view.t;

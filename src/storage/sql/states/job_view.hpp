@@ -66,6 +66,7 @@ struct JobView {
 
 // "SELECT .. FROM ..", for control::read_stored_jobs(). `from`: a dead-letter table to read instead.
 [[nodiscard]] Sql select_stored_jobs(const JobView& view, std::string_view from = {});
+[[nodiscard]] Statement select_listed_jobs(const JobView& view, std::span<const Id> ids);
 // Selects those of the jobs whose transitions may have effects: they have a marker or a wait mark.
 [[nodiscard]] Statement select_marked_jobs(const JobView& view, std::span<const Id> ids);
 

@@ -157,9 +157,11 @@ struct HistorySettings {
     std::string queue = {}; ///< empty: the whole table
     /// Default: true for the standard table, unless Citus distributes it; otherwise false.
     std::optional<bool> enabled = {};
-    /// How much of each payload to keep, up to 1 MiB. 0 leaves payloads and headers out. Default: 8,192.
+    /// How much of each payload to keep, up to 1 MiB. 0 leaves payloads and headers out. Default: 8,192,
+    /// or 0 for a table with row-level security, where 0 also leaves the job's keys out.
     std::optional<std::int64_t> payload_bytes = {};
-    /// How much of the end of each run's log to keep, up to 1 MiB. 0 leaves logs out. Default: 4,096.
+    /// How much of the end of each run's log to keep, up to 1 MiB. 0 leaves logs out. Default: 4,096,
+    /// or 0 for a table with row-level security, where 0 also leaves errors out.
     std::optional<std::int64_t> log_bytes = {};
     /// Older records are deleted: 1 s to 100 years. For the whole table only. Default: 7 days.
     std::optional<std::chrono::seconds> max_age = {};
@@ -176,7 +178,7 @@ struct HistorySettings {
 /// @param run A record that was read with its contents.
 /// @return As Publisher::push_unique(). It is a duplicate if an unfinished job has the unique key.
 /// @throws Error `invalid_config` if the record lacks some of the payload, or the table has no
-///   payload column; otherwise as TextPublisher::push().
+///   payload column, or has a column whose value the history does not keep; otherwise as TextPublisher::push().
 ROWQ_API PushResult push_again(Broker& broker, const AnyTable& table, const RunRecord& run);
 
 } // namespace rowq

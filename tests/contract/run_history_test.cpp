@@ -135,7 +135,7 @@ TEST_P(RunHistory, has_each_run_of_a_job_that_is_gone_and_can_push_it_again) {
         "succeeded");
     EXPECT_EQ(newest().priority, 3);
     EXPECT_NE(newest().headers.find("\"a\""), std::string::npos);
-    session().run("ALTER TABLE rowq_jobs ADD COLUMN tenant text");
+    session().run("ALTER TABLE rowq_jobs ADD COLUMN tenant varchar(9) DEFAULT 'other'");
     EXPECT_THROW(push_again(*client, *table, newest()), Error);
 }
 
@@ -295,6 +295,43 @@ TEST_P(RunHistoryOfLeases, keeps_what_the_settings_of_each_queue_say) {
     EXPECT_EQ(admin->history_settings().size(), 2U);
     EXPECT_THROW(admin->set_history({.queue = "q", .max_records = 5}), Error);
     EXPECT_EQ(Admin(*client, jobs()).history_settings().at(0).enabled, false);
+}
+
+using RunHistoryOnPostgres = RunHistory;
+ROWQ_CASES(RunHistoryOnPostgres, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+// The test's user owns the table, so the policies do not restrict the worker itself.
+TEST_P(RunHistoryOnPostgres, keeps_no_contents_under_row_level_security_unless_asked_to) {
+    const auto fail = [](const std::string& payload, const Delivery& job) {
+        job.log(payload);
+        throw JobFailure(payload, dead_letter());
+    };
+    const auto next_record_has_secret = [&] {
+        session().run("DELETE FROM rowq_history");
+        push("secret", {.headers = R"({"a": "secret"})", .partition_key = "secret"});
+        EXPECT_TRUE(eventually([&] { return rows_of("rowq_history") == 1; }));
+        return rows_of(
+                   "rowq_history h WHERE payload IS NOT NULL OR CAST(h AS text) LIKE '%secret%'") >
+               0;
+    };
+    auto earlier = broker(), later = broker();
+    for (auto* worker : {&earlier, &later})
+        worker->subscribe(*table, "q", fail).poll_interval(often);
+    earlier.start();
+    EXPECT_TRUE(next_record_has_secret());
+    session().run("ALTER TABLE rowq_jobs ENABLE ROW LEVEL SECURITY");
+    EXPECT_TRUE(eventually(
+        3 * soon, [&] { return !next_record_has_secret(); }, 200ms));
+    earlier.stop();
+
+    later.start();
+    EXPECT_FALSE(next_record_has_secret());
+    admin->cancel(push("secret", {.delay = 1h}));
+    EXPECT_EQ(newest().payload, std::nullopt);
+    admin->set_history({.payload_bytes = 100});
+    EXPECT_TRUE(eventually(next_record_has_secret));
 }
 
 TEST_P(RunHistoryOfLeases, is_paged_searched_and_summed) {

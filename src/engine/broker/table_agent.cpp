@@ -509,6 +509,7 @@ void TableAgent::read_row_security() {
     const auto select = queue_.dialect.row_security(queue_.table);
     if (!select) return;
     const auto found = policies_.read({query::bind(*select, {})}, statement_limits_).front();
+    recorder_.set_row_security(found.rows() > 0);
     row_security_ = found.rows() == 0 ? "" : as_text(found.at(0, 0)).value_or("");
 }
 

@@ -28,6 +28,7 @@ const char* why_released(Decision::Reason reason) noexcept {
 
 // After its first words, an error quotes the handler's output or exception.
 void omit_quoted_text(const Job& job, std::string& error) {
+    if (job.record->omits_errors) error.clear();
     if (job.log_limit() == 0) error = error.substr(0, error.find_first_of(":\n"));
 }
 
@@ -132,7 +133,8 @@ void complete_record(Job& job, const Error* failure) noexcept try {
         const auto own_error =
             record.run.error.empty() ? "" : "\nthe run had failed: " + record.run.error;
         record.run.outcome = RunOutcome::lost;
-        record.run.error = printable(shortened(failure->what(), max_error_bytes)) + own_error;
+        if (!record.omits_errors)
+            record.run.error = printable(shortened(failure->what(), max_error_bytes)) + own_error;
     }
     record.recorder->write_later(std::move(record.run));
 } catch (...) { // out of memory

@@ -108,7 +108,15 @@ Recorder::Recorder(db::Database& database, const TableSpec& table, const sql::Ca
     : database_(database),
       writer_(static_cast<std::int32_t>(runtime::random_number() % INT32_MAX)),
       worker_(printable(worker_name())),
-      settings_{is_standard_table(catalog) && !table.sharded()} {}
+      settings_{is_standard_table(catalog) && !table.sharded()} {
+    const auto select = sql::dialect_for(database.kind()).row_security(table);
+    settings_.has_row_security = select && query::fetch(database, *select, {}).rows() > 0;
+}
+
+void Recorder::set_row_security(bool is_enabled) {
+    const std::lock_guard lock(mutex_);
+    settings_.has_row_security = is_enabled;
+}
 
 void Recorder::configure(const sql::ControlSql& control, std::span<const HistorySettings> stored) {
     const std::lock_guard lock(mutex_);
@@ -133,6 +141,7 @@ std::shared_ptr<Record> Recorder::begin(
     if (!may_have_records_) return nullptr;
     std::unique_lock lock(mutex_);
     const auto kept = settings_.of(job.queue);
+    const bool has_row_security = settings_.has_row_security;
     lock.unlock();
     if (kept.enabled != true) return nullptr;
     auto record = std::make_shared<Record>(Record{
@@ -142,7 +151,9 @@ std::shared_ptr<Record> Recorder::begin(
     auto& run = record->run;
     run.worker = worker_;
     run.incarnation = stored_incarnation(job.incarnation);
+    record->omits_errors = has_row_security && kept.log_bytes == 0;
     for (auto* key : {&run.partition_key, &run.unique_key}) {
+        if (has_row_security && kept.payload_bytes == 0) key->reset();
         if (!*key || ((*key)->size() <= max_key_bytes && is_text_id(**key))) continue;
         *key = printable(shortened(**key, max_key_bytes));
         run.payload_truncated = true;

@@ -24,7 +24,8 @@ struct Record {
     Recorder* recorder;
     RunRecord run;
     LogTail log;
-    bool was_sent = false; // in the latest try of its transaction, and without an error
+    bool was_sent = false;     // in the latest try of its transaction, and without an error
+    bool omits_errors = false; // even the first words of one may quote the job
 };
 using Records = std::vector<std::shared_ptr<Record>>;
 
@@ -62,6 +63,7 @@ public:
     // `control` has located the control tables. Settings stay in effect while their rows are missing, as during
     // the restore of a dump.
     void configure(const sql::ControlSql& control, std::span<const HistorySettings> stored);
+    void set_row_security(bool is_enabled); // if it changes after the constructor has read it
     [[nodiscard]] Settings settings() const;
     [[nodiscard]] const sql::HistorySql& statements() const {
         return *statements_;

@@ -9,8 +9,8 @@ HistorySettings Settings::of(std::string_view queue) const {
     HistorySettings settings{
         .queue = std::string(queue),
         .enabled = is_on_by_default,
-        .payload_bytes = 8'192,
-        .log_bytes = 4'096,
+        .payload_bytes = has_row_security ? 0 : 8'192,
+        .log_bytes = has_row_security ? 0 : 4'096,
         .max_age = std::chrono::days(7),
         .max_records = 1'000'000};
     for (const auto name : {std::string_view(), queue}) {

@@ -11,6 +11,8 @@ namespace rowq::detail::history {
 struct Settings {
     bool is_on_by_default = false;
     std::map<std::string, HistorySettings, std::less<>> stored = {}; // by queue; "" is the table
+    // The table's policies do not apply to the history, which by default then keeps no contents.
+    bool has_row_security = false;
 
     // Has every member set.
     [[nodiscard]] HistorySettings of(std::string_view queue) const;

@@ -39,7 +39,8 @@ StoredJobs Reader::jobs(const Names& keys, std::string_view dead_letter_table) {
 bool Reader::sees_all_jobs() {
     if (!sees_all_jobs_) {
         const auto select = sql_.control().dialect().row_security(store_.described());
-        sees_all_jobs_ = !select || read(*select).rows() == 0;
+        const auto policies = select ? read(*select) : db::Result();
+        sees_all_jobs_ = policies.rows() == 0 || !as_text(policies.at(0, 0));
     }
     return *sees_all_jobs_;
 }

@@ -161,6 +161,21 @@ private:
     std::vector<sql::HistoryRange> ranges_;
 };
 
+// Whether a copy of the job gets the right value in this column. A default is no substitute for the old value:
+// that of a tenant's column, for example, may depend on who inserts the row.
+bool is_reproduced(const sql::CatalogColumn& column, const TableSpec& table, const RunRecord& run) {
+    if (column.computed) return true;
+    const auto* described = table.find_named(column.name);
+    if (described == nullptr) return false;
+    switch (described->role) {
+    case Role::data:
+    case Role::header_column: return false;
+    case Role::partition_key:
+        return run.partition_key || column.default_value.value_or("NULL") == "NULL";
+    default: return true;
+    }
+}
+
 } // namespace
 
 RunPage read_history(const Target& target, const RunQuery& query) {
@@ -222,13 +237,11 @@ PushResult push_again(Broker& broker, const AnyTable& table, const RunRecord& ru
             "history's payload limit for later jobs");
     const auto target = detail::admin::Source(broker, described, {}).open();
     for (const auto& column : target.catalog.columns) {
-        if (column.computed || column.default_value.value_or("NULL") != "NULL" ||
-            target.table.find_named(column.name) != nullptr)
-            continue;
+        if (detail::admin::is_reproduced(column, target.table, run)) continue;
         detail::admin::reject_history_call(
             described,
             fmt::format(
-                "the history does not keep the column {}, so the new job would lack its value: push the job yourself",
+                "the history does not keep the column {}, so the new job might get another value: push the job yourself",
                 column.name));
     }
     PushOptions options{.priority = run.priority, .partition_key = run.partition_key};

@@ -201,7 +201,8 @@ public:
     // Selects a user with an open session of rowq whose new sessions are read-only, if there is one.
     [[nodiscard]] virtual std::optional<Statement> read_only_user() const { return {}; }
 
-    // Selects a sentence about the policies that may hide rows from this session, if there are any.
+    // Selects a row if the table has row-level security. Its value is a sentence about the policies that may
+    // hide rows from this session, or NULL if there are none.
     [[nodiscard]] virtual std::optional<Statement> row_security(const TableSpec&) const {
         return {};
     }

@@ -325,14 +325,16 @@ public:
         const auto relation = "to_regclass(" + literal(quote_table(table.name())) + ")";
         const auto active = "row_security_active(" + relation + ")";
         return Statement(
-            "SELECT format('row-level security limits user %s to: %s', current_user,"
+            "SELECT (SELECT format('row-level security limits user %s to: %s', current_user,"
             " COALESCE(left(string_agg(polname || ' ' || test, ', '), 500), 'no rows'))"
             " FROM (SELECT *, pg_get_expr(polqual, polrelid) AS test FROM pg_policy WHERE " +
             active + " AND polrelid = " + relation +
             " AND polcmd <> 'a' AND EXISTS (SELECT FROM unnest(polroles) r"
             " WHERE CASE WHEN r = 0 THEN true ELSE pg_has_role(r, 'USAGE') END)) p HAVING " +
             active +
-            " AND (bool_and(polpermissive) AND bool_or(polcmd = '*' AND test = 'true')) IS NOT TRUE");
+            " AND (bool_and(polpermissive) AND bool_or(polcmd = '*' AND test = 'true')) IS NOT TRUE)"
+            " FROM pg_class WHERE relrowsecurity AND oid = " +
+            relation);
     }
     std::optional<Statement> server_clock() const override {
         return Statement("SELECT clock_timestamp()");

@@ -184,7 +184,7 @@ json AdminJson::of(const HistorySettings& settings) {
         {"payload_bytes", settings.payload_bytes.value()},
         {"log_bytes", settings.log_bytes.value()},
         {"max_age_seconds", settings.max_age.value().count()},
-        {"max_records", settings.max_records.value()}};
+        {"max_bytes", settings.max_bytes.value()}};
     put_text(object, "queue", settings.queue);
     return object;
 }

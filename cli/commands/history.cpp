@@ -85,12 +85,13 @@ void print_history(
     const auto filter = run_filter_of(command, admin);
     std::vector<std::vector<std::string>> cells;
     std::size_t count = 0;
-    bool hides_logs = false;
+    bool hides_logs = false, searched_cut_payloads = false;
     RunPage page{.next_cursor = command.cursor};
     do {
         page = search_runs(
             globals, admin, {filter, std::min(command.limit - count, max_page), page.next_cursor});
         count += page.runs.size();
+        searched_cut_payloads |= page.searched_cut_payloads;
         for (const auto& one : page.runs) {
             if (globals.json) {
                 print_json(AdminJson().of(one));
@@ -110,6 +111,10 @@ void print_history(
     flush_output();
     if (count == 0)
         print_note(globals, "no run matches; " + history_extent(admin, filter.queue, page.oldest));
+    if (searched_cut_payloads)
+        print_note(
+            globals,
+            "some payloads were cut or not kept, so the search may have missed runs: see \"rowq history settings\"");
     if (hides_logs) print_note(globals, "to see what these runs have logged, add --logs");
     if (!page.next_cursor.empty())
         print_note(globals, "for older runs, repeat the command with --cursor " + page.next_cursor);
@@ -130,11 +135,11 @@ void print_history_settings(const GlobalOptions& globals, const Admin& admin) {
             {is_table ? "(table)" : one.queue, one.enabled.value() ? "yes" : "no",
              std::to_string(one.payload_bytes.value()), std::to_string(one.log_bytes.value()),
              is_table ? format_duration(one.max_age.value()) : "-",
-             is_table ? std::to_string(one.max_records.value()) : "-"});
+             is_table ? std::to_string(one.max_bytes.value()) : "-"});
     }
     if (!globals.json)
         print_table(
-            {"QUEUE", "ENABLED", "PAYLOAD BYTES", "LOG BYTES", "MAX AGE", "MAX RECORDS"},
+            {"QUEUE", "ENABLED", "PAYLOAD BYTES", "LOG BYTES", "MAX AGE", "MAX BYTES"},
             std::move(cells));
     flush_output();
 }
@@ -176,8 +181,9 @@ void add_history_settings(CLI::App& history, const GlobalOptions& globals) {
         ->excludes("--queue");
     parser
         ->add_option(
-            "--max-records", changes.max_records,
-            "Delete the oldest records beyond this number. Default: 1000000")
+            "--max-bytes", changes.max_bytes,
+            "The approximate bound on the size, such as 500MB. Default: 1GB")
+        ->transform(CLI::AsSizeValue(true).description(""))
         ->excludes("--queue");
     parser->add_flag(
         "--reset", command->reset,
@@ -223,7 +229,7 @@ void add_history(CLI::App& app, const GlobalOptions& globals) {
     };
     add_filter(
         "--search", command->filter.search,
-        "Only runs with this text in the payload, error or log; case matters");
+        "Only runs with this text in the payload, error or log, in upper or lower case");
     add_filter("--since", command->since, "Only runs that ended at or after this time");
     add_filter("--until", command->until, "Only runs that ended before this time");
     add_filter("--queue", command->filter.queue, "Only runs in this queue");

@@ -176,6 +176,7 @@ json list_runs(const Admin& admin, const json& arguments, Redaction& redaction) 
          }});
     result["now"] = time_text(page.now);
     result["runs"] = bounded_runs(std::move(page.runs), max_preview_bytes);
+    if (page.searched_cut_payloads) result["searched_cut_payloads"] = true;
     if (page.oldest) result["oldest"] = time_text(*page.oldest);
     if (!page.next_cursor.empty()) result["next_cursor"] = page.next_cursor;
     redaction.apply(result);

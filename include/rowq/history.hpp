@@ -90,14 +90,15 @@ struct RunRecord {
 struct RunFilter {
     /// The newest job that has had this id. An integer id may be given as text.
     std::optional<Id> job = {};
-    std::optional<std::string> queue = {};  ///< the exact queue
-    std::optional<std::string> kind = {};   ///< the exact kind; "" selects jobs without one
-    std::vector<RunOutcome> outcomes = {};  ///< any of these; default: all
-    std::optional<std::string> key = {};    ///< the exact partition key or unique key
-    std::optional<std::string> host = {};   ///< see RunRecord::host()
-    std::optional<std::string> search = {}; ///< occurs in the payload, error or log; case matters
-    std::optional<Timestamp> since = {};    ///< it ended at or after this time
-    std::optional<Timestamp> until = {};    ///< it ended before this time
+    std::optional<std::string> queue = {}; ///< the exact queue
+    std::optional<std::string> kind = {};  ///< the exact kind; "" selects jobs without one
+    std::vector<RunOutcome> outcomes = {}; ///< any of these; default: all
+    std::optional<std::string> key = {};   ///< the exact partition key or unique key
+    std::optional<std::string> host = {};  ///< see RunRecord::host()
+    /// Occurs in the payload, error or log. Ignores the case of the letters A to Z.
+    std::optional<std::string> search = {};
+    std::optional<Timestamp> since = {}; ///< it ended at or after this time
+    std::optional<Timestamp> until = {}; ///< it ended before this time
 };
 
 /// Asks for one page of the history.
@@ -119,6 +120,8 @@ struct RunPage {
     /// The time of the table's oldest record, whatever the filter. The history says nothing about
     /// earlier runs. Empty if it has no record.
     std::optional<Timestamp> oldest = {};
+    /// RunFilter::search has met records whose payloads were cut or left out, so it may have missed runs.
+    bool searched_cut_payloads = false;
 };
 
 /// Asks for sums over the runs of a period. A *run* is a record with a run time, or a crash.
@@ -165,8 +168,9 @@ struct HistorySettings {
     std::optional<std::int64_t> log_bytes = {};
     /// Older records are deleted: 1 s to 100 years. For the whole table only. Default: 7 days.
     std::optional<std::chrono::seconds> max_age = {};
-    /// The oldest records beyond this number are deleted. For the whole table only. Default: 1,000,000.
-    std::optional<std::int64_t> max_records = {};
+    /// About how large the history may grow: 10 kB to 1,000 TB. Beyond that, the largest queues lose their
+    /// oldest records, first those of successful runs. For the whole table only. Default: 1 GB.
+    std::optional<std::int64_t> max_bytes = {};
 
     /// Compares all members.
     bool operator==(const HistorySettings&) const = default;

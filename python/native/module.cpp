@@ -485,7 +485,8 @@ nb::object read_history(const Engine& engine, const nb::dict& given) {
         return Steady::now() < end;
     };
     const auto page = waiting([&] { return engine.admin()->history(query); });
-    return nb::make_tuple(to_python(page.runs), page.next_cursor, to_number(searched_to));
+    return nb::make_tuple(
+        to_python(page.runs), page.next_cursor, to_number(searched_to), page.searched_cut_payloads);
 }
 
 nb::list read_run_stats(const Engine& engine, const nb::dict& given) {
@@ -519,7 +520,7 @@ nb::dict read_history_settings(const Engine& engine) {
         to["payload_bytes"] = one.payload_bytes;
         to["log_bytes"] = one.log_bytes;
         to["max_age"] = Microseconds(one.max_age.value()).count();
-        to["max_records"] = one.max_records;
+        to["max_bytes"] = one.max_bytes;
         by_queue[to_str(one.queue)] = to;
     }
     return by_queue;
@@ -529,7 +530,7 @@ void set_history(const Engine& engine, const nb::dict& given) {
     const Fields read(given);
     HistorySettings to;
     read("queue", to.queue)("enabled", to.enabled)("payload_bytes", to.payload_bytes);
-    read("log_bytes", to.log_bytes)("max_age", to.max_age)("max_records", to.max_records);
+    read("log_bytes", to.log_bytes)("max_age", to.max_age)("max_bytes", to.max_bytes);
     waiting([&] { engine.admin()->set_history(to); });
 }
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -14,6 +15,7 @@ from ._values import Duration, Id, checked_name, decode, from_datetime, microsec
 from ._waiting import awaitable
 
 _MAX_PAGE = 1_000
+_CUT_ARGUMENTS = "some arguments were cut or not kept, so the search may have missed runs"
 
 
 class RunFilter(TypedDict, total=False):
@@ -22,7 +24,7 @@ class RunFilter(TypedDict, total=False):
     - `job`, `queue`, `kind`, `host`: the exact id or name.
     - `outcome`: one [outcome](../guides/operations/history.md#outcomes), or a list of them.
     - `key`: the exact partition key or unique key.
-    - `search`: occurs in the arguments' JSON, the error or the log. Case matters.
+    - `search`: occurs in the arguments' JSON, the error or the log, in upper or lower case.
     - `since`, `until`: when the run ended, as a `datetime` with a time zone, or a duration ago.
     """
 
@@ -92,7 +94,7 @@ class HistorySettings:
     payload_bytes: int
     log_bytes: int
     max_age: timedelta
-    max_records: int
+    max_bytes: int
 
 
 class History:
@@ -115,6 +117,7 @@ class History:
         """Returns up to `limit` runs, newest first: `runs(search="ada@example.org", since=3600)`.
 
         A long search calls `progress` now and then, with the time back to which it has read.
+        It issues a `UserWarning` if it meets arguments that were cut or not kept.
         """
         query = _native_filter(filters)
         if not isinstance(limit, int) or limit < 1:
@@ -122,7 +125,9 @@ class History:
         found: list[RunRecord] = []
         while True:  # returning to Python between statements keeps Ctrl-C working
             query["limit"] = min(limit - len(found), _MAX_PAGE)
-            rows, query["cursor"], searched_to = self._client.engine().history(query)
+            rows, query["cursor"], searched_to, was_cut = self._client.engine().history(query)
+            if was_cut:
+                warnings.warn(_CUT_ARGUMENTS, stacklevel=2)
             found += (RunRecord(**_converted(row)) for row in rows)
             if not query["cursor"] or len(found) == limit:
                 return found
@@ -150,7 +155,7 @@ class History:
         payload_bytes: int | None = None,
         log_bytes: int | None = None,
         max_age: Duration | None = None,
-        max_records: int | None = None,
+        max_bytes: int | None = None,
     ) -> None:
         """Changes the given settings of a queue or of the table, for all workers within 2 s."""
         changes = {
@@ -159,7 +164,7 @@ class History:
             "payload_bytes": payload_bytes,
             "log_bytes": log_bytes,
             "max_age": None if max_age is None else microseconds(max_age, "max_age"),
-            "max_records": max_records,
+            "max_bytes": max_bytes,
         }
         self._client.engine().set_history(changes)
 

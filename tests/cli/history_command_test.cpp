@@ -73,12 +73,17 @@ TEST_P(CommandLogs, settings_apply_to_a_queue_or_the_table) {
           "--queue a settings --disable", "settings --kind a --disable", "settings --log-bytes -1",
           "settings --queue a --max-age 1d", "settings --reset --disable"})
         expect_text("rowq history " + wrong, "", 2);
-    expect_text("rowq history settings --max-age 30d | tr -s ' '", "(table) yes 8192 4096 30d");
+    expect_text(
+        "rowq history settings --max-age 30d --max-bytes 2MB | tr -s ' '",
+        "(table) yes 8192 4096 30d 2000000");
     expect_text("rowq history settings --queue default --disable --json", R"("enabled":false)");
     const auto run_one = "rowq push x && " + work("--drain --exec cat");
     expect_text(run_one + " && rowq history", "is off for queue default");
     expect_text("rowq history settings --queue default --reset && " + run_one, "");
     EXPECT_EQ(found(""), "2:succeeded ");
+    expect_text(
+        "rowq history settings --payload-bytes 0 && " + run_one + " && rowq history --search y",
+        "were cut");
 }
 
 TEST_P(CommandLogs, only_standard_error_gets_the_id_and_a_result_is_no_log) {

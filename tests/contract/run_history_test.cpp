@@ -293,7 +293,7 @@ TEST_P(RunHistoryOfLeases, keeps_what_the_settings_of_each_queue_say) {
     admin->reset_history("off");
     EXPECT_EQ(run_in("off").queue, "off");
     EXPECT_EQ(admin->history_settings().size(), 2U);
-    EXPECT_THROW(admin->set_history({.queue = "q", .max_records = 5}), Error);
+    EXPECT_THROW(admin->set_history({.queue = "q", .max_bytes = 50'000}), Error);
     EXPECT_EQ(Admin(*client, jobs()).history_settings().at(0).enabled, false);
 }
 
@@ -375,8 +375,28 @@ TEST_P(RunHistoryOfLeases, is_searched_in_several_statements) {
     EXPECT_GT(reports, 0);
 }
 
-TEST_P(RunHistoryOfLeases, is_bounded_by_number_and_by_age) {
+TEST_P(RunHistoryOfLeases, is_searched_in_any_case_and_says_if_payloads_were_cut) {
+    admin->set_history({.queue = "short", .payload_bytes = 3});
+    push("to Ann\xC3\xA4\\");
+    drain([](const std::string&, const Delivery& job) { job.log("250 OK"); });
+    EXPECT_EQ(outcomes({.search = "aNN\xC3\xA4\\"}), "succeeded");
+    EXPECT_EQ(outcomes({.search = "ok"}), "succeeded");
+    EXPECT_EQ(outcomes({.search = "303"}), ""); // a byte of the payload, in octal
+    session().run(
+        "UPDATE rowq_history SET payload = " + of("'\\x00ff5a'", "x'00ff5a'", "x'00ff5a'"));
+    EXPECT_EQ(outcomes({.search = "z"}), "succeeded");
+
+    admin->cancel(push("to bob", {}, "short"));
+    EXPECT_TRUE(admin->history({{.search = "bob"}}).searched_cut_payloads);
+    EXPECT_FALSE(admin->history({{.queue = "q", .search = "bob"}}).searched_cut_payloads);
+}
+
+// Each record counts as 1,000 bytes. The 100 oldest are of a quiet queue, and 118 of the others are failures.
+TEST_P(RunHistoryOfLeases, is_bounded_by_age_and_by_size_at_the_cost_of_the_largest_queue) {
     add_records(6'000);
+    session().run(
+        "UPDATE rowq_history SET ended_us = ended_us + writer, log = '" + std::string(600, 'x') +
+        "', queue = CASE WHEN run_us > 5900 THEN 'quiet' ELSE 'q' END");
     const auto shrinks_to = [&](const HistorySettings& bounds, int records) {
         admin->set_history(bounds);
         auto worker = broker();
@@ -384,9 +404,29 @@ TEST_P(RunHistoryOfLeases, is_bounded_by_number_and_by_age) {
         worker.start();
         return eventually([&] { return rows_of("rowq_history") == records; });
     };
-    EXPECT_TRUE(shrinks_to({.max_records = 99}, 99));
+    EXPECT_TRUE(shrinks_to({.max_bytes = 1'000'000}, 900));
+    EXPECT_EQ(rows_of("rowq_history WHERE queue = 'q' AND outcome <> 'succeeded'"), 118);
+    EXPECT_EQ(outcomes({2}), "succeeded");
+    EXPECT_TRUE(shrinks_to({.max_bytes = 230'000}, 207));
+    EXPECT_EQ(rows_of("rowq_history WHERE queue = 'quiet'"), 100);
     EXPECT_EQ(newest().job, Id(1));
     EXPECT_TRUE(shrinks_to({.max_age = 1s}, 0));
+}
+
+TEST_P(RunHistoryOfLeases, is_dated_and_pruned_by_the_clock_of_the_database) {
+    struct NineDaysAhead : Clock {
+        [[nodiscard]] Timestamp now() const override { return Clock::now() + 9 * 24h; }
+    };
+    add_records(10);
+    session().run("UPDATE rowq_history SET ended_us = 1 WHERE job_id = '10'");
+    push("x", {.kind = "new"});
+    Broker worker(database().url(), options().clock(std::make_shared<NineDaysAhead>()));
+    worker.subscribe(*table, "q", [](const std::string&) {});
+    worker.start();
+    ASSERT_TRUE(
+        eventually([&] { return outcomes({10}).empty() && !outcomes({.kind = "new"}).empty(); }));
+    EXPECT_EQ(rows_of("rowq_history"), 10);
+    EXPECT_LT(newest().ended_at, admin->info().now + 1h);
 }
 
 }} // namespace rowq::test

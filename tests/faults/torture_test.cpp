@@ -42,7 +42,7 @@ protected:
     void keep_records() {
         auto client = broker();
         migrate(client, {.table = "jobs"});
-        Admin(client, jobs()).set_history({.enabled = true, .max_records = 100'000'000});
+        Admin(client, jobs()).set_history({.enabled = true, .max_bytes = 100'000'000'000});
     }
 
     // A worker can be killed between a commit and its line in the log, so the log may have fewer retries.

@@ -1,4 +1,5 @@
 #include "engine/consume/run_records.hpp"
+#include "engine/history/queue_shares.hpp"
 
 #include <gtest/gtest.h>
 
@@ -26,6 +27,26 @@ TEST(RunRecords, show_a_crash_only_if_the_attempt_is_not_accounted_for) {
     EXPECT_TRUE(finds_crash(3, Sign::none, {{failed, 1}}));
     EXPECT_FALSE(finds_crash(3, Sign::none, {{failed, 2}, {failed, 1}}));
     EXPECT_FALSE(finds_crash(3, Sign::none, {})) << "its records may have been pruned";
+}
+
+TEST(RunRecords, of_the_largest_queues_shrink_to_a_common_size) {
+    history::QueueShares shares;
+    shares.bytes_of("quiet", true) = 20;
+    shares.bytes_of("busy", true) = 900;
+    shares.bytes_of("busy", false) = 10;
+    shares.bytes_of("failing", false) = 70;
+    shares.allot(100);
+    EXPECT_GE(shares.bytes_of("quiet", true), 20);
+    EXPECT_EQ(shares.bytes_of("busy", true), 30);
+    EXPECT_EQ(shares.bytes_of("failing", true), 0);
+    EXPECT_EQ(shares.bytes_of("failing", false), 40);
+    EXPECT_EQ(shares.bytes_of("new", true), 40);
+}
+
+TEST(RunRecords, follow_the_settings_that_version_0_11_has_stored) {
+    EXPECT_EQ(
+        history::decode_settings(R"({"queue":"","log_bytes":7,"max_records":5})"),
+        HistorySettings{.log_bytes = 7});
 }
 
 TEST(RunRecords, keep_whole_lines_from_the_end_of_the_log) {

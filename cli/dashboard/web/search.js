@@ -18,12 +18,14 @@ export async function fullPage(context, path, name, filter) {
     let rows = 0;
     let isStopped = false;
     let isLong = false;
+    let hasCutPayloads = false;
     for (;;) {
         const page = await context.get(path, { ...filter, cursor, limit: pageSize - found.length });
         found.push(...page[name]);
+        hasCutPayloads ||= page.searched_cut_payloads === true;
         cursor = page.next_cursor;
         if (!cursor || found.length === pageSize || isStopped || !context.isCurrent()) {
-            return { ...page, [name]: found, isLong };
+            return { ...page, [name]: found, isLong, hasCutPayloads };
         }
         // A page is also short if some of its jobs have just finished.
         if (!page.searched_rows && !page.searched_to) continue;

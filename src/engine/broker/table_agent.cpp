@@ -479,7 +479,7 @@ TableAgent::Time TableAgent::keep_history(Time now) {
     bool has_more = false;
     attempt("prune the history", [&](const auto&) {
         try {
-            has_more = history_pruner_.prune(queue_.clock.now());
+            has_more = history_pruner_.prune();
         } catch (const Error& error) {
             if (error.code() != ErrorCode::schema)
                 throw; // the first record reports a missing table

@@ -155,7 +155,7 @@ void Completer::end(Unsent unsent, bool flush_now) noexcept {
         finished.settlement.may_wait = unsent.may_wait;
         return send(std::move(finished), flush_now);
     }
-    if (job.record) static_cast<void>(finish_record(job, queue_.clock));
+    if (job.record) static_cast<void>(finish_record(job));
     const auto failure = claim::failure_of([&] { claims_.release(*unsent.held, false); });
     unsent.held.reset();
     on_settled(job, failure);
@@ -251,7 +251,7 @@ claim::FinishedJob Completer::prepare(
     }
     if (auto* attachment = job.attachment())
         attachment->add_effects(decision, job.ran(), settlement.effects);
-    if (job.record) settlement.record = finish_record(job, queue_.clock);
+    if (job.record) settlement.record = finish_record(job);
     return {std::move(held), std::move(settlement), job.shared_from_this()};
 }
 

@@ -291,7 +291,7 @@ void OutcomePolicy::report_failed_step(
         {.kind = Event::Kind::failed, .outcome = outcome, .text = log_text(failure)}, &job);
     if (ends_run || !job.record) return;
     const auto recorded = with_failure({retry()}, job, job.attempt(), recorded_text(failure));
-    record_failed_step(job, recorded.failure->message, queue_.clock);
+    record_failed_step(job, recorded.failure->message);
 }
 
 void OutcomePolicy::after_run(std::span<Execution> executions) {

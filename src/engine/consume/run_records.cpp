@@ -92,7 +92,7 @@ history::Records find_crashes(const claim::Queue& queue, std::span<const Job* co
             workers = decode_heartbeats(
                 recorder.read(std::array{recorder.statements().select_heartbeats()}).front());
         auto& crash = *crashes.emplace_back(std::make_shared<history::Record>(*job->record));
-        recorder.finish(crash, RunOutcome::crashed, queue.clock.now());
+        recorder.finish(crash, RunOutcome::crashed);
         crash.run.attempt = std::max(job->attempt() - 1, 0);
         crash.run.error = "the worker that held the job died or lost its claim";
         name_crashed_worker(
@@ -104,7 +104,7 @@ history::Records find_crashes(const claim::Queue& queue, std::span<const Job* co
 } // namespace
 
 // A release need not commit anything, so its record takes the backlog.
-std::shared_ptr<history::Record> finish_record(Job& job, const Clock& clock) noexcept try {
+std::shared_ptr<history::Record> finish_record(Job& job) noexcept try {
     if (!is_recorded(job)) return nullptr;
     const auto& decision = job.decision();
     auto& run = job.record->run;
@@ -116,10 +116,9 @@ std::shared_ptr<history::Record> finish_record(Job& job, const Clock& clock) noe
     if (!decision.termination)
         run.error = decision.failure ? decision.failure->message : why_released(decision.reason);
     omit_quoted_text(job, run.error);
-    job.record->recorder->finish(
-        *job.record, lifecycle::recorded_as(decision.event()).value(), clock.now());
+    job.record->recorder->finish(*job.record, lifecycle::recorded_as(decision.event()).value());
     return decision.event() == lifecycle::Event::release ? nullptr : job.record;
-} catch (...) { // out of memory, or the application's clock threw
+} catch (...) { // out of memory
     return nullptr;
 }
 
@@ -141,13 +140,13 @@ void complete_record(Job& job, const Error* failure) noexcept try {
     return;
 }
 
-void record_failed_step(const Job& job, std::string error, const Clock& clock) {
+void record_failed_step(const Job& job, std::string error) {
     auto record = job.copy_record();
     if (!record) return;
     omit_quoted_text(job, error);
     record->run.attempt = job.attempt();
     record->run.error = std::move(error);
-    record->recorder->finish(*record, RunOutcome::failed, clock.now());
+    record->recorder->finish(*record, RunOutcome::failed);
     record->recorder->write_later(std::move(record->run));
 }
 

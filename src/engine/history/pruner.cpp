@@ -5,59 +5,137 @@
 namespace rowq::detail::history {
 
 using namespace std::chrono_literals;
-using From = sql::HistorySql::From;
 
-bool Pruner::prune(Timestamp now) {
-    constexpr std::int64_t batch_size = 5'000;
+namespace {
+
+constexpr std::int64_t records_per_slice = 5'000;
+
+} // namespace
+
+bool Pruner::prune() {
     const auto settings = recorder_.settings();
     if (!settings.may_have_records()) return false;
-    // After an error, the next call starts again with the bounds that apply then.
-    auto excess = excess_ ? std::exchange(excess_, {}) : find_excess(settings.of(""), now);
-    if (!excess) return false;
+    if (const auto bounds = settings.of(""); bounds != bounds_) {
+        bounds_ = bounds;
+        phase_ = Phase::idle;
+        measure_at_ = {};
+    }
+    if (phase_ == Phase::idle) begin_round();
+    if (phase_ == Phase::expiring) expire();
+    if (phase_ == Phase::estimating) estimate();
+    if (phase_ == Phase::measuring) measure();
+    if (phase_ == Phase::evicting) evict();
+    return phase_ != Phase::idle;
+}
+
+void Pruner::begin_round() {
+    const auto times = read(recorder_.statements().select_now_and_oldest());
+    if (std::holds_alternative<Null>(times.at(0, 1))) return;
+    now_ = clamped_time<std::chrono::milliseconds>(times.at(0, 0));
+    enter(
+        Phase::expiring, clamped_time<std::chrono::microseconds>(times.at(0, 1)),
+        now_ - bounds_.max_age.value());
+    if (!has_remaining()) begin_counting();
+}
+
+void Pruner::expire() {
     const auto& sql = recorder_.statements();
-    auto batch = *excess;
-    batch.last = time_of(sql.select_time(batch, From::oldest, batch_size - 1)).value_or(batch.last);
-    const auto remove = sql.remove(batch);
+    auto batch = remaining_;
+    const auto end =
+        read(sql.select_time(batch, sql::HistorySql::From::oldest, records_per_slice - 1));
+    batch.last = sql::HistorySql::read_time(end).value_or(batch.last);
+    write(std::array{sql.remove(batch)});
+    remaining_.first = batch.last + 1us;
+    if (!has_remaining()) begin_counting();
+}
+
+// The estimate misses records that commit late, and includes those that have expired or that others have deleted.
+// So it is replaced by a measurement now and then, and always before an eviction.
+void Pruner::begin_counting() {
+    const auto previous =
+        std::exchange(counted_until_, now_ - 1s); // newer records may not have committed
+    if (now_ < measure_at_ && bytes_ <= bounds_.max_bytes.value())
+        return enter(Phase::estimating, previous + 1us, counted_until_);
+    shares_ = QueueShares();
+    enter(Phase::measuring, {}, counted_until_);
+}
+
+void Pruner::estimate() {
+    for (const auto& portion : next_slice()) bytes_ += portion.bytes;
+    if (has_remaining()) return;
+    phase_ = Phase::idle;
+    if (bytes_ > bounds_.max_bytes.value()) begin_counting();
+}
+
+void Pruner::measure() {
+    for (const auto& portion : next_slice())
+        shares_.bytes_of(portion.queue, portion.succeeded) += portion.bytes;
+    if (has_remaining()) return;
+    bytes_ = shares_.total();
+    measure_at_ = now_ + 1h;
+    phase_ = Phase::idle;
+    const auto space = bounds_.max_bytes.value() / 10 * 9;
+    if (bytes_ <= space) return;
+    shares_.allot(space);
+    enter(Phase::evicting, {}, counted_until_);
+}
+
+// After an error, the slice is left to the next eviction.
+void Pruner::evict() {
+    std::vector<sql::Statement> deletions;
+    std::int64_t freed = 0;
+    for (const auto& portion : next_slice()) {
+        auto& share = shares_.bytes_of(portion.queue, portion.succeeded);
+        const auto kept = std::min(share, portion.bytes);
+        share -= kept;
+        if (kept == portion.bytes) continue;
+        deletions.push_back(recorder_.statements().remove(without_newest(portion, kept)));
+        freed += portion.bytes - kept;
+    }
+    if (!deletions.empty()) write(deletions);
+    bytes_ -= freed;
+    if (!has_remaining()) phase_ = Phase::idle;
+}
+
+void Pruner::enter(Phase phase, Timestamp first, Timestamp last) {
+    phase_ = phase;
+    remaining_ = {.first = first, .last = last};
+}
+
+std::vector<sql::HistoryPortion> Pruner::next_slice() {
+    auto portions = sql::HistorySql::read_portions(
+        read(recorder_.statements().select_portions(remaining_, records_per_slice)));
+    std::int64_t records = 0;
+    for (const auto& portion : portions) {
+        records += portion.records;
+        remaining_.last = std::min(remaining_.last, portion.first - 1us);
+    }
+    if (records < records_per_slice) remaining_.last = remaining_.first - 1us;
+    return portions;
+}
+
+// Shortens the portion's period by the newest records that fit into `bytes`.
+sql::HistoryPortion Pruner::without_newest(sql::HistoryPortion portion, std::int64_t bytes) const {
+    if (bytes == 0) return portion;
+    const auto sizes = read(recorder_.statements().select_sizes(portion));
+    for (std::size_t i = 0; i < sizes.rows(); ++i) {
+        bytes -= as_integer(sizes.at(i, 1)).value_or(0);
+        if (bytes < 0) break;
+        portion.last = clamped_time<std::chrono::microseconds>(sizes.at(i, 0)) - 1us;
+    }
+    return portion;
+}
+
+db::Result Pruner::read(const sql::Statement& select) const {
+    return std::move(recorder_.read({&select, 1}).front());
+}
+
+void Pruner::write(std::span<const sql::Statement> deletions) const {
+    std::vector<db::Call> calls;
+    for (const auto& one : deletions) calls.push_back(query::bind(one, {}));
     auto limits = database_.lock_limits(500ms);
     limits.may_be_lost = true;
-    records_ -= query::run_in(database_, limits)(query::bind(remove, {})).affected;
-    excess->first = batch.last + 1us;
-    if (batch.last < excess->last) excess_ = excess;
-    return excess_.has_value();
-}
-
-std::optional<sql::HistoryRange> Pruner::find_excess(const HistorySettings& bounds, Timestamp now) {
-    const auto& sql = recorder_.statements();
-    const auto oldest = time_of(sql.select_time({}, From::oldest));
-    if (!oldest) return std::nullopt;
-    sql::HistoryRange excess{.first = *oldest, .last = now - bounds.max_age.value()};
-    if (excess.first < excess.last - 1h) { // so much is overdue that counting it might time out
-        recount_at_ = {};
-        return excess;
-    }
-    count_until(now - 1s); // newer records may not have committed
-    if (const auto most = bounds.max_records.value(); records_ > most + most / 10) {
-        excess.last = std::max(
-            excess.last, time_of(sql.select_time({}, From::newest, most)).value_or(excess.last));
-        recount_at_ = {};
-    }
-    return excess.first <= excess.last ? std::optional(excess) : std::nullopt;
-}
-
-// Records that commit late, and other pruners, make the sum drift. So it starts again now and then.
-void Pruner::count_until(Timestamp last) {
-    if (last >= recount_at_) {
-        records_ = 0;
-        first_uncounted_ = {};
-        recount_at_ = last + 1h;
-    }
-    const auto count = recorder_.statements().count({.first = first_uncounted_, .last = last});
-    records_ += as_integer(recorder_.read({&count, 1}).front().at(0, 0)).value_or(0);
-    first_uncounted_ = last + 1us;
-}
-
-std::optional<Timestamp> Pruner::time_of(const sql::Statement& select) const {
-    return sql::HistorySql::read_time(recorder_.read({&select, 1}).front());
+    database_.write(calls, limits);
 }
 
 } // namespace rowq::detail::history

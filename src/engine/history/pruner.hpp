@@ -1,9 +1,13 @@
-// Keeps the history within its bounds of age and number.
+// Keeps the history within its bounds of age and size, by the database's clock.
 //
-// Counting all records reads a whole index. So the pruner counts only those that have arrived since it last
-// looked, and looks for the excess only when the sum is a tenth above the bound.
+// Measuring the history reads all of it. So the pruner usually only adds the new records to an estimate. Once that
+// exceeds the bound, it measures each queue, and then evicts records until a tenth of the space is free.
+//
+// An eviction goes from the newest record to the oldest, and deletes what no longer fits into its queue's share.
+// Because it counts what stays, and not what goes, two pruners together delete no more than one.
 #pragma once
 
+#include "engine/history/queue_shares.hpp"
 #include "engine/history/recorder.hpp"
 
 namespace rowq::detail::history {
@@ -14,20 +18,39 @@ public:
     Pruner(db::Database& database, const Recorder& recorder) noexcept
         : database_(database), recorder_(recorder) {}
 
-    // Deletes one batch, if any record is due. Returns whether more are. Throws Error.
-    [[nodiscard]] bool prune(Timestamp now);
+    // Reads or deletes a few thousand records at most. Returns whether there is more to do. Throws Error.
+    [[nodiscard]] bool prune();
 
 private:
-    [[nodiscard]] std::optional<sql::HistoryRange> find_excess(
-        const HistorySettings& bounds, Timestamp now);
-    void count_until(Timestamp last);
-    [[nodiscard]] std::optional<Timestamp> time_of(const sql::Statement& select) const;
+    enum class Phase : std::uint8_t { idle, expiring, estimating, measuring, evicting };
+
+    void begin_round();
+    void expire();
+    void begin_counting();
+    void estimate();
+    void measure();
+    void evict();
+
+    void enter(Phase phase, Timestamp first, Timestamp last);
+    // Takes the newest records from `remaining_`.
+    [[nodiscard]] std::vector<sql::HistoryPortion> next_slice();
+    [[nodiscard]] bool has_remaining() const noexcept {
+        return remaining_.first <= remaining_.last;
+    }
+    [[nodiscard]] sql::HistoryPortion without_newest(
+        sql::HistoryPortion portion, std::int64_t bytes) const;
+    [[nodiscard]] db::Result read(const sql::Statement& select) const;
+    void write(std::span<const sql::Statement> deletions) const;
 
     db::Database& database_;
     const Recorder& recorder_;
-    std::int64_t records_ = 0; // about the number of those before `first_uncounted_`
-    Timestamp first_uncounted_, recount_at_;
-    std::optional<sql::HistoryRange> excess_;
+    HistorySettings bounds_; // those with which the round has begun
+    Timestamp now_;          // when it has begun
+    Phase phase_ = Phase::idle;
+    sql::HistoryRange remaining_; // what the phase has yet to visit
+    QueueShares shares_;
+    std::int64_t bytes_ = 0; // the estimate for the records up to `counted_until_`
+    Timestamp counted_until_, measure_at_;
 };
 
 } // namespace rowq::detail::history

@@ -104,8 +104,11 @@ void write_rest_later(const Records& records) {
 }
 
 // With Citus, each record would make its settlement a transaction on two nodes.
-Recorder::Recorder(db::Database& database, const TableSpec& table, const sql::Catalog& catalog)
+Recorder::Recorder(
+    db::Database& database, std::shared_ptr<const Clock> clock, const TableSpec& table,
+    const sql::Catalog& catalog)
     : database_(database),
+      clock_(std::move(clock)),
       writer_(static_cast<std::int32_t>(runtime::random_number() % INT32_MAX)),
       worker_(printable(worker_name())),
       settings_{is_standard_table(catalog) && !table.sharded()} {
@@ -165,7 +168,8 @@ std::shared_ptr<Record> Recorder::begin(
 }
 
 // If the clock was set back by more than a second, the records follow it.
-void Recorder::finish(Record& record, RunOutcome outcome, Timestamp now) {
+void Recorder::finish(Record& record, RunOutcome outcome) {
+    const auto now = clock_->now();
     record.run.outcome = outcome;
     record.run.log = record.log.text();
     const std::lock_guard lock(mutex_);
@@ -200,7 +204,7 @@ Records Recorder::records_of(
         const auto record = begin(t.table, job, job.attempt == 1 ? INT64_MAX : least_bytes);
         if (!record) continue;
         if (event == lifecycle::Event::move) record->run.error = inputs.destination;
-        finish(*records.emplace_back(record), *outcome, inputs.now);
+        finish(*records.emplace_back(record), *outcome);
     }
     return records;
 }

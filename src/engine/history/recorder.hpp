@@ -12,6 +12,8 @@
 #include "storage/query/bind.hpp"
 #include "storage/sql/control/history.hpp"
 
+#include <rowq/clock.hpp>
+
 #include <deque>
 #include <mutex>
 
@@ -58,7 +60,10 @@ private:
 // Records nothing before the first configure(). Thread safe.
 class Recorder {
 public:
-    Recorder(db::Database& database, const TableSpec& table, const sql::Catalog& catalog);
+    // `clock` must tell the database's time, by which records expire.
+    Recorder(
+        db::Database& database, std::shared_ptr<const Clock> clock, const TableSpec& table,
+        const sql::Catalog& catalog);
 
     // `control` has located the control tables. Settings stay in effect while their rows are missing, as during
     // the restore of a dump.
@@ -74,7 +79,7 @@ public:
     [[nodiscard]] std::shared_ptr<Record> begin(
         const TableSpec& table, const Content& job, std::int64_t max_payload_bytes = INT64_MAX);
     // Gives the record its outcome, its log and a time that no other record of this object has.
-    void finish(Record& record, RunOutcome outcome, Timestamp now);
+    void finish(Record& record, RunOutcome outcome);
     // The finished records for an event that happens to unclaimed jobs. The transaction has locked their rows,
     // and not yet changed them.
     [[nodiscard]] Records records_of(
@@ -96,6 +101,7 @@ private:
     friend class Writes;
 
     db::Database& database_;
+    const std::shared_ptr<const Clock> clock_;
     const std::int64_t writer_;
     const std::string worker_;
     std::atomic<bool> may_have_records_ = false;

@@ -3,6 +3,7 @@
 #include "engine/control/transitions.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "operations/admin/job_tables.hpp"
+#include "operations/admin/workflows.hpp"
 
 #include <rowq/text_publisher.hpp>
 
@@ -22,8 +23,8 @@ control::SharedState history_tables(const Target& target) {
 
 std::shared_ptr<history::Recorder> configured_recorder(const Target& target) {
     auto shared = history_tables(target);
-    auto recorder =
-        std::make_shared<history::Recorder>(target.database, target.table, target.catalog);
+    auto recorder = std::make_shared<history::Recorder>(
+        target.database, clock_at(target), target.table, target.catalog);
     recorder->configure(shared.schema().statements(), shared.directives().history);
     return recorder;
 }
@@ -62,6 +63,10 @@ public:
         for (auto rows = std::min(query.limit + spare_rows, max_rows);;
              rows = std::min(2 * rows, max_rows)) {
             auto records = newest(rows, query.with_contents, cursor);
+            if (filter_.search && !page.searched_cut_payloads)
+                page.searched_cut_payloads = has_cut_payloads(
+                    records.size() < rows ? ranges_.front().first : records.back().run.ended_at,
+                    cursor.time);
             for (auto& [run, writer, is_checkpoint] : records) {
                 if (!is_checkpoint && page.runs.size() == query.limit)
                     return continued_at(std::move(page), cursor);
@@ -136,6 +141,14 @@ private:
     [[nodiscard]] std::optional<Timestamp> time_of(
         const sql::HistoryRange& range, From end, std::int64_t skipped) const {
         return sql::HistorySql::read_time(read(sql_.select_time(range, end, skipped)));
+    }
+
+    [[nodiscard]] bool has_cut_payloads(Timestamp first, Timestamp last) const {
+        return std::ranges::any_of(ranges_, [&](sql::HistoryRange range) {
+            range.first = first;
+            range.last = last;
+            return read(sql_.select_if_any_is_cut(range, filter_)).rows() > 0;
+        });
     }
 
     [[nodiscard]] std::vector<sql::StoredRun> newest(
@@ -218,7 +231,8 @@ std::shared_ptr<history::Recorder> recorder_for(const Target& target) try {
     return configured_recorder(target);
 } catch (const Error& error) {
     if (!control::is_unavailable(error)) throw;
-    return std::make_shared<history::Recorder>(target.database, target.table, target.catalog);
+    return std::make_shared<history::Recorder>(
+        target.database, clock_at(target), target.table, target.catalog);
 }
 
 } // namespace rowq::detail::admin

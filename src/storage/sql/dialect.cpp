@@ -29,6 +29,8 @@ bool Dialect::can_store(
 
 Sql Dialect::exact_text(const Sql& text) const { return text; }
 
+Sql Dialect::bytes_of(const Sql& text) const { return exact_text(text); }
+
 Sql Dialect::contains(const Sql& whole, const Sql& part) const {
     return "POSITION(" + part + " IN " + whole + ") > 0";
 }

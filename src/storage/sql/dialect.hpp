@@ -303,6 +303,12 @@ public:
     [[nodiscard]] virtual Sql exact_text(const Sql& text) const;
     // The condition that `part` occurs in `whole`.
     [[nodiscard]] virtual Sql contains(const Sql& whole, const Sql& part) const;
+    // Converts text to its bytes in UTF-8.
+    [[nodiscard]] virtual Sql bytes_of(const Sql& text) const;
+    // The condition that `part` occurs in `bytes`, which need not be text. Only the letters A to Z match in
+    // either case, so that the result depends on no collation.
+    [[nodiscard]] virtual Sql contains_in_any_case(
+        const Sql& bytes, std::string_view part) const = 0;
 
     [[nodiscard]] virtual BulkSyntax bulk_syntax() const noexcept = 0;
 

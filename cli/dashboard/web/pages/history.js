@@ -102,6 +102,8 @@ export function render(data, { query, info }) {
         filterForm(filter, page.runs, info),
         filter.job !== null && notice('neutral', h('span.name', `Runs of job ${filter.job}`)),
         filter.kind === '' && notice('neutral', 'Runs of jobs without a kind'),
+        page.hasCutPayloads && notice('neutral',
+            'Some payloads were cut or not kept, so the search may have missed runs.'),
         page.runs.length > 0 ? runTable(page.runs, info) : nothing,
         pager('history', filter, page, query, page.runs.length, 'run'),
         page.runs.length > 0 && h('p.note', extent, 'Times are in your time zone.'),

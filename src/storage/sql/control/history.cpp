@@ -17,6 +17,8 @@ constexpr const char* summary_columns =
     " run_us, wait_us, truncated, error, incarnation";
 constexpr const char* content_columns = ", log, headers, payload";
 constexpr std::size_t values_per_run = 19;
+// About what a record's short columns and its index entries take.
+constexpr int fixed_record_bytes = 400;
 
 Value microseconds_of(Timestamp time) { return std::int64_t{time.time_since_epoch().count()}; }
 
@@ -63,6 +65,12 @@ std::optional<std::chrono::microseconds> stored_duration(const Value& value) {
 Sql and_unindexed(const std::vector<Sql>& conditions) {
     const Sql all = conjunction(conditions);
     return all.empty() ? all : " AND CASE WHEN " + all + " THEN true ELSE false END";
+}
+
+Sql and_in_portion(const HistoryPortion& portion) {
+    return and_unindexed(
+        {"queue = " + Sql::value(portion.queue),
+         portion.succeeded ? "outcome = 'succeeded'" : "outcome <> 'succeeded'"});
 }
 
 } // namespace
@@ -189,8 +197,8 @@ Sql HistorySql::matches(const RunFilter& filter) const {
     const auto equals = [&](const Sql& column, const std::string& value) {
         return dialect.exact_text(column) + " = " + text(value);
     };
-    const auto contains = [&](const Sql& column, const std::string& value) {
-        return dialect.contains(dialect.exact_text(column), text(value));
+    const auto has_search = [&](const Sql& bytes) {
+        return dialect.contains_in_any_case(bytes, *filter.search);
     };
     std::vector<Sql> conditions;
     if (filter.queue) conditions.push_back(equals("queue", indexed_name(*filter.queue)));
@@ -208,8 +216,8 @@ Sql HistorySql::matches(const RunFilter& filter) const {
             fmt::format("SUBSTR(worker, 1, {})", filter.host->size() + 1), *filter.host + ":"));
     if (filter.search)
         conditions.push_back(
-            "(" + dialect.contains("payload", Sql::value(copy_bytes(*filter.search))) + " OR " +
-            contains("error", *filter.search) + " OR " + contains("log", *filter.search) + ")");
+            "(" + has_search("payload") + " OR " + has_search(dialect.bytes_of("error")) + " OR " +
+            has_search(dialect.bytes_of("log")) + ")");
     return conjunction(conditions);
 }
 
@@ -275,8 +283,62 @@ std::optional<Timestamp> HistorySql::read_time(const db::Result& rows) {
     return clamped_time<std::chrono::microseconds>(rows.at(0, 0));
 }
 
-Statement HistorySql::count(const HistoryRange& range) const {
-    return ("SELECT count(*)" + from(range)).build(control_.dialect());
+Statement HistorySql::select_now_and_oldest() const {
+    const Sql text = "SELECT " + control_.epoch_milliseconds() + ", (SELECT ended_us" + from({}) +
+                     " ORDER BY ended_us LIMIT 1)";
+    return text.build(control_.dialect());
+}
+
+// The record of a deletion never has a payload, so it hides nothing.
+Statement HistorySql::select_if_any_is_cut(const HistoryRange& range, RunFilter filter) const {
+    filter.search.reset();
+    const Sql text = "SELECT 1" + from(range) +
+                     and_unindexed({"truncated = 1", "outcome <> 'deleted'", matches(filter)}) +
+                     " LIMIT 1";
+    return text.build(control_.dialect());
+}
+
+std::string HistorySql::size_of_record() const {
+    const auto length = control_.pick("octet_length({})", "LENGTH({})", "length(CAST({} AS blob))");
+    auto sum = std::to_string(fixed_record_bytes) + " + COALESCE(length(payload), 0)";
+    for (const char* text : {"partition_key", "unique_key", "error", "log", "headers"})
+        sum += " + COALESCE(" + fmt::format(fmt::runtime(length), text) + ", 0)";
+    return sum;
+}
+
+Statement HistorySql::select_portions(const HistoryRange& range, std::int64_t records) const {
+    const Sql text =
+        "SELECT queue, succeeded, count(*), sum(bytes), min(ended_us), max(ended_us) FROM (SELECT queue, ended_us,"
+        " CASE outcome WHEN 'succeeded' THEN 1 ELSE 0 END AS succeeded, " +
+        size_of_record() + " AS bytes" + from(range) + " ORDER BY ended_us DESC LIMIT " +
+        std::to_string(records) + ") AS rowq_slice GROUP BY queue, succeeded ORDER BY 4 DESC";
+    return text.build(control_.dialect());
+}
+
+std::vector<HistoryPortion> HistorySql::read_portions(const db::Result& rows) {
+    std::vector<HistoryPortion> all;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        const auto row = rows.row(i);
+        all.push_back(
+            {.queue = as_text(row[0]).value_or(""),
+             .succeeded = as_integer(row[1]) == 1,
+             .records = as_integer(row[2]).value_or(0),
+             .bytes = as_integer(row[3]).value_or(0),
+             .first = clamped_time<std::chrono::microseconds>(row[4]),
+             .last = clamped_time<std::chrono::microseconds>(row[5])});
+    }
+    return all;
+}
+
+Statement HistorySql::select_sizes(const HistoryPortion& portion) const {
+    const Sql text = "SELECT ended_us, " + size_of_record() + from(portion.period()) +
+                     and_in_portion(portion) + " ORDER BY ended_us DESC";
+    return text.build(control_.dialect());
+}
+
+Statement HistorySql::remove(const HistoryPortion& portion) const {
+    return ("DELETE FROM " + table_ + in_range(portion.period()) + and_in_portion(portion))
+        .build(control_.dialect());
 }
 
 Statement HistorySql::remove(const HistoryRange& range) const {

@@ -34,6 +34,17 @@ struct HistoryRange {
 // The fewest ranges that contain all records which meet the filter. They have the same times, and do not overlap.
 [[nodiscard]] std::vector<HistoryRange> ranges_for(const RunFilter& filter);
 
+// The records of one queue in one period: either those of successful runs, or all others.
+struct HistoryPortion {
+    std::string queue;
+    bool succeeded = false;
+    std::int64_t records = 0;
+    std::int64_t bytes = 0; // before any compression
+    Timestamp first = {}, last = {};
+
+    [[nodiscard]] HistoryRange period() const { return {.first = first, .last = last}; }
+};
+
 // Thread safe.
 class HistorySql {
 public:
@@ -61,8 +72,18 @@ public:
     [[nodiscard]] Statement select_time(
         const HistoryRange& range, From end, std::int64_t skipped = 0) const;
     [[nodiscard]] static std::optional<Timestamp> read_time(const db::Result& rows);
-    [[nodiscard]] Statement count(const HistoryRange& range) const;
+    // Selects the database's time in milliseconds, and that of the oldest record in microseconds or NULL.
+    [[nodiscard]] Statement select_now_and_oldest() const;
+    // Selects a row if a record that meets the filter, apart from its search, lacks some of its payload.
+    [[nodiscard]] Statement select_if_any_is_cut(const HistoryRange& range, RunFilter filter) const;
     [[nodiscard]] Statement remove(const HistoryRange& range) const;
+
+    // Divides the newest `records` of the range into portions, and selects the largest first.
+    [[nodiscard]] Statement select_portions(const HistoryRange& range, std::int64_t records) const;
+    [[nodiscard]] static std::vector<HistoryPortion> read_portions(const db::Result& rows);
+    // Selects the time and the size of each record, newest first.
+    [[nodiscard]] Statement select_sizes(const HistoryPortion& portion) const;
+    [[nodiscard]] Statement remove(const HistoryPortion& portion) const;
 
     [[nodiscard]] Statement select_stats(
         const HistoryRange& range, const RunStatsQuery& query) const;
@@ -73,6 +94,7 @@ public:
 
 private:
     [[nodiscard]] std::string insert_text(std::size_t rows) const;
+    [[nodiscard]] std::string size_of_record() const;
     [[nodiscard]] Sql in_range(const HistoryRange& range) const;
     [[nodiscard]] Sql from(const HistoryRange& range) const;
     [[nodiscard]] Sql matches(const RunFilter& filter) const;

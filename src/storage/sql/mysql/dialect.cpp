@@ -117,6 +117,18 @@ public:
     Sql exact_text(const Sql& text) const override {
         return "CAST(CONVERT(" + text + " USING utf8mb4) AS binary)";
     }
+    // LOWER() ignores binary strings, and a conversion to text fails on invalid characters.
+    Sql contains_in_any_case(const Sql& bytes, std::string_view part) const override {
+        const auto wanted = lower(part);
+        Sql folded = bytes;
+        for (char letter = 'A'; letter <= 'Z'; ++letter) {
+            const std::string capital(1, letter), small = lower(capital);
+            if (wanted.find(small) != std::string::npos)
+                folded =
+                    "REPLACE(" + folded + ", " + literal(capital) + ", " + literal(small) + ")";
+        }
+        return contains(folded, bytes_of(Sql::value(wanted)));
+    }
     Statement catalog_columns(const TableSpec& table) const override {
 
         Sql text;

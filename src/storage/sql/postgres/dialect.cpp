@@ -174,6 +174,13 @@ public:
         return "encode(record_send(ROW(" + column + ")), 'hex')";
     }
 
+    Sql bytes_of(const Sql& text) const override { return "convert_to(" + text + ", 'UTF8')"; }
+    Sql contains_in_any_case(const Sql& bytes, std::string_view part) const override {
+        return contains(
+            "decode(lower(encode(" + bytes + ", 'escape') COLLATE \"C\"), 'escape')",
+            bytes_of(Sql::value(lower(part))));
+    }
+
     // The server hashes the result of a subquery, but would search an array for each row.
     ListSyntax not_listed() const noexcept override {
         return {" NOT IN (SELECT unnest(CAST(", " AS text[])))"};

@@ -101,6 +101,9 @@ public:
     Sql contains(const Sql& whole, const Sql& part) const override {
         return "instr(" + whole + ", " + part + ") > 0";
     }
+    Sql contains_in_any_case(const Sql& bytes, std::string_view part) const override {
+        return contains(bytes_of("lower(" + bytes + ")"), bytes_of(Sql::value(lower(part))));
+    }
     Statement catalog_columns(const TableSpec& table) const override {
 
         Sql text;

@@ -92,6 +92,7 @@ nav:
           - docs/guides/operations/runbook.md
           - docs/guides/operations/admin.md
           - docs/guides/operations/history.md
+          - docs/guides/operations/erasure.md
           - docs/guides/operations/error-groups.md
           - docs/guides/operations/dashboard.md
           - docs/guides/operations/metrics.md

@@ -174,6 +174,14 @@ json AdminJson::of(const RunRecord& run) const {
     return object;
 }
 
+json AdminJson::of(const EraseReport& report) const {
+    json object{{"erased", json::array()}, {"skipped", json::array()}, {"notes", report.notes}};
+    for (const auto& job : report.erased) object["erased"].push_back(id(job));
+    for (const auto& job : report.skipped)
+        object["skipped"].push_back({{"id", id(job.id)}, {"reason", job.reason}});
+    return object;
+}
+
 json AdminJson::of(const PushResult& pushed) const {
     return {{"id", id(pushed.id)}, {"outcome", to_string(pushed.outcome)}};
 }

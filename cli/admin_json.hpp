@@ -19,6 +19,7 @@ public:
     [[nodiscard]] nlohmann::json of(const JobInfo& job) const; // without the failure history
     [[nodiscard]] nlohmann::json of(const JobDetails& details) const;
     [[nodiscard]] nlohmann::json of(const RunRecord& run) const;
+    [[nodiscard]] nlohmann::json of(const EraseReport& report) const;
     [[nodiscard]] nlohmann::json of(const PushResult& pushed) const;
     [[nodiscard]] nlohmann::json of(const ErrorGroup& group) const;
     [[nodiscard]] nlohmann::json of(const WorkerInfo& worker) const;

@@ -55,6 +55,7 @@ void add_move(CLI::App& app, const GlobalOptions& globals);
 void add_cancel(CLI::App& app, const GlobalOptions& globals);
 void add_delete(CLI::App& app, const GlobalOptions& globals);
 void add_redrive(CLI::App& app, const GlobalOptions& globals);
+void add_erase(CLI::App& app, const GlobalOptions& globals);
 void add_purge(CLI::App& app, const GlobalOptions& globals);
 
 } // namespace rowq::cli

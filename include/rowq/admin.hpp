@@ -93,6 +93,28 @@ enum class CancelResult : std::uint8_t {
 /// Returns the enumerator's name, such as "not_found".
 [[nodiscard]] ROWQ_API std::string_view to_string(CancelResult result) noexcept;
 
+/// Selects the jobs for Admin::erase(). Set exactly one of `ids`, `key` and `search`.
+struct EraseQuery {
+    std::vector<Id> ids = {};            ///< each means the newest job that has had it
+    std::optional<std::string> key = {}; ///< the exact partition key or unique key
+    /// Occurs in the payload. Ignores the case of the letters A to Z.
+    std::optional<std::string> search = {};
+    bool dry_run = false; ///< only reports what would be erased
+};
+
+/// A job that Admin::erase() has found, and has left as it is.
+struct SkippedJob {
+    Id id = {};              ///< the job's id
+    std::string reason = {}; ///< why, and what to do
+};
+
+/// What Admin::erase() has done or, in a dry run, would do.
+struct EraseReport {
+    std::vector<Id> erased = {};          ///< the jobs of which something was erased
+    std::vector<SkippedJob> skipped = {}; ///< such as running jobs
+    std::vector<std::string> notes = {};  ///< what could not be searched, and why
+};
+
 /// What a table's columns allow, and where it is.
 struct TableInfo {
     std::string table = {};          ///< as written in the table description
@@ -243,9 +265,16 @@ public:
     CancelResult cancel(
         const Id& id, std::chrono::milliseconds wait = std::chrono::seconds(3)) const;
 
-    /// Deletes a job in any state. A job in flight is stopped first, as by cancel().
+    /// Deletes a job in any state. A job in flight is stopped first, as by cancel(). Its earlier runs
+    /// stay in the history; see erase().
     CancelResult delete_job(
         const Id& id, std::chrono::milliseconds wait = std::chrono::seconds(3)) const;
+
+    /// Deletes jobs together with their runs, logs, steps and signals, and the values of their results. It also
+    /// finds jobs that have left the table, as long as the history has them. It skips running jobs, and does
+    /// not follow copies into other jobs. Safe to interrupt and repeat. See docs/guides/operations/erasure.md.
+    /// @throws Error `invalid_config` if row-level security may hide jobs from the database user.
+    EraseReport erase(const EraseQuery& query) const;
 
     /// Closes a job group for good, and cancels its unfinished members as by cancel(), 1,000 per
     /// transaction. Its success callbacks die, and its completion callbacks run. A complete group

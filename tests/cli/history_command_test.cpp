@@ -67,6 +67,18 @@ TEST_P(HistoryCli, finds_a_finished_job_and_pushes_it_again) {
     expect_text("rowq history", "rowq migrate", 1);
 }
 
+TEST_P(CommandLogs, erase_reports_each_job_and_fails_if_it_skips_one) {
+    expect_text("rowq push ada && rowq push bob && " + work("--drain --exec 'echo cc ada'"), "");
+    for (const std::string wrong : {"", "--search ''", "1 --key k"})
+        expect_text("rowq erase " + wrong, "", 2);
+    expect_text(
+        "rowq erase --search ada --dry-run", "job 1 would be erased\njob 2 would be skipped");
+    expect_text(
+        "rowq erase --search ada --json", R"("erased":[1],"notes":[],"skipped":[{"id":2,)", 1);
+    expect_text("rowq erase 1 2", "job 2 erased\n");
+    expect_text("rowq erase --search ada", "no job matches");
+}
+
 TEST_P(CommandLogs, settings_apply_to_a_queue_or_the_table) {
     for (const std::string wrong :
          {"--since soon", "--since today --until today", "--outcome fine", "--search ''",

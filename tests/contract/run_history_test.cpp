@@ -167,7 +167,7 @@ TEST_P(RunHistory, has_interruptions_expiries_and_the_actions_of_operators) {
     worker.stop();
     admin->delete_job(id);
     EXPECT_EQ(outcomes({id}), "retried moved cancelled redriven interrupted deleted");
-    EXPECT_EQ(newest().payload, "x");
+    EXPECT_EQ(admin->history({{id}}).runs.back().payload, "x");
 }
 
 TEST_P(RunHistory, takes_an_id_for_the_newest_job_that_has_had_it) {
@@ -283,7 +283,7 @@ TEST_P(RunHistoryOfLeases, keeps_what_the_settings_of_each_queue_say) {
     EXPECT_EQ(run_in("off").queue, "private");
     const Id dead_letter = push("from the private queue", {}, "failed");
     session().run("UPDATE rowq_jobs SET attempt = 2");
-    admin->delete_job(dead_letter);
+    admin->cancel(dead_letter);
     EXPECT_EQ(newest().payload, std::nullopt);
     push("x", {}, "private");
     drain(

@@ -77,6 +77,7 @@ std::int64_t BatchTransition::apply(std::span<const Id> ids, db::RunOptions limi
                 changed += results[i - 1].affected;
             // If a trigger or a policy has ignored some rows, nothing tells which.
             if (changed == expected) std::ranges::move(added, std::back_inserter(records));
+            if (changed == expected && with_changed_jobs) with_changed_jobs(jobs, in);
         }
         return in.finish(claim::effect_calls(all), history::Writes(records).optional());
     };

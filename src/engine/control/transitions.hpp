@@ -65,6 +65,8 @@ struct BatchTransition {
     // Returns those of the locked jobs that meet a condition that SQL cannot test. Optional.
     std::function<std::vector<Id>(std::vector<Id>, db::Transaction&)> narrow = {};
     history::Recorder* recorder = nullptr; // for an event that the history records
+    // Called in the transaction, after it has changed these jobs and before their effects. Optional.
+    std::function<void(std::span<const Id>, db::Transaction&)> with_changed_jobs = {};
 };
 
 } // namespace rowq::detail::control

@@ -194,14 +194,18 @@ Records Recorder::records_of(
     }
     if (!most_bytes) return {};
 
-    const auto select = sql::select_recorded_jobs(t, ids, *most_bytes + 1);
+    // Whoever deletes a job does not expect a new copy of it.
+    const bool keeps_contents = outcome != RunOutcome::deleted;
+    const auto select = sql::select_recorded_jobs(t, ids, keeps_contents ? *most_bytes + 1 : 0);
     auto rows = query::run_in(in)(query::bind(select, inputs));
     Records records;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         auto job = query::read_claimed(select, rows, i).content;
         static_cast<void>(lifecycle::Marker::take_from(job.headers));
         // A job that has failed may be a dead letter from a queue whose payloads are left out.
-        const auto record = begin(t.table, job, job.attempt == 1 ? INT64_MAX : least_bytes);
+        const auto max_bytes = job.attempt == 1 ? INT64_MAX : least_bytes;
+        if (!keeps_contents) job.partition_key = job.unique_key = std::nullopt;
+        const auto record = begin(t.table, job, keeps_contents ? max_bytes : 0);
         if (!record) continue;
         if (event == lifecycle::Event::move) record->run.error = inputs.destination;
         finish(*records.emplace_back(record), *outcome);

@@ -8,6 +8,7 @@
 #include "foundation/runtime/deadline.hpp"
 #include "operations/admin/bulk_change.hpp"
 #include "operations/admin/doctor/doctor.hpp"
+#include "operations/admin/erasure.hpp"
 #include "operations/admin/error_groups.hpp"
 #include "operations/admin/explain/explain.hpp"
 #include "operations/admin/history.hpp"
@@ -642,6 +643,10 @@ CancelResult Admin::cancel(const Id& id, std::chrono::milliseconds wait) const {
 
 CancelResult Admin::delete_job(const Id& id, std::chrono::milliseconds wait) const {
     return admin::cancel_job(admin::JobTables(source_->open()), id, true, wait);
+}
+
+EraseReport Admin::erase(const EraseQuery& query) const {
+    return admin::erase_jobs(*source_, query);
 }
 
 // The history of runs.

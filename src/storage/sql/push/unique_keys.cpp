@@ -315,6 +315,9 @@ UniqueWindowSql::UniqueWindowSql(const ControlSql& control) {
     ended = query("SELECT queue, unique_key FROM {0} WHERE table_name = {table}"
                   " AND check_us <= {1} AND window_end_us <= {1} ORDER BY check_us LIMIT {2}");
     erase = query("DELETE FROM {0}" + row + " AND window_end_us <= {3}");
+    of_job = query("SELECT queue, unique_key FROM {0} WHERE table_name = {table} AND job_id = {1}");
+    of_key =
+        query("SELECT queue, unique_key FROM {0} WHERE table_name = {table} AND unique_key = {1}");
 }
 
 } // namespace rowq::detail::sql

@@ -87,11 +87,12 @@ struct UniqueJobSql {
 struct UniqueWindowSql {
     explicit UniqueWindowSql(const ControlSql& control);
 
-    db::Query reserve; // (queue, key); locks the row, after inserting one if there is none
-    db::Query find;    // (queue, key); selects the job's id and the window's end
-    db::Query open;    // (queue, key, job id, end)
-    db::Query ended;   // (now, limit); selects queue and key
-    db::Query erase;   // (queue, key, now)
+    db::Query reserve;        // (queue, key); locks the row, after inserting one if there is none
+    db::Query find;           // (queue, key); selects the job's id and the window's end
+    db::Query open;           // (queue, key, job id, end)
+    db::Query ended;          // (now, limit); selects queue and key
+    db::Query erase;          // (queue, key, now)
+    db::Query of_job, of_key; // (job id) and (key); these select queue and key
 };
 
 } // namespace rowq::detail::sql

@@ -162,6 +162,20 @@ BulkStatements delete_statements(
     return statements;
 }
 
+BulkStatements erase_statements(const JobView& view, const EraseQuery& query) {
+    const auto deleting = [&](const Sql& condition) {
+        return bulk_change(
+            view.t, conjunction({condition, matches_erasure(view.t, query)}),
+            {change_to(view.t, lifecycle::State::deleted)}, RowChange::removes_key);
+    };
+    const auto all = deleting(matches_filter(view, {}));
+    auto statements = deleting(is_deletable(view, {}, {}));
+    statements.find = all.find;
+    statements.find_after = all.find_after;
+    statements.changes_queued_jobs = true;
+    return statements;
+}
+
 BulkStatements redrive_statements(
     const JobView& view, const JobFilter& filter, const TableSql& home, bool has_destination) {
     const TableSql& t = view.t;

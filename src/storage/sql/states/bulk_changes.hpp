@@ -33,6 +33,9 @@ struct BulkStatements {
 [[nodiscard]] BulkStatements delete_statements(
     const JobView& view, const JobFilter& filter, std::optional<Timestamp> ended_by = {});
 
+// Deletes the jobs that the query selects, unless they are running. `find` includes the running ones.
+[[nodiscard]] BulkStatements erase_statements(const JobView& view, const EraseQuery& query);
+
 // Selects the next `limit` rows in id order, optionally after Parameter::cursor_id: the id, and
 // whether delete_statements() applies to the row.
 [[nodiscard]] Statement deletion_page(

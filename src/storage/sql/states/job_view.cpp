@@ -51,6 +51,12 @@ Sql whole_last_error(const TableSql& t) {
     return sources.empty() ? "''" : "COALESCE(" + sources + "'')";
 }
 
+bool has_binary_payload(const TableSql& t) {
+    const auto* column = t.find(Role::payload);
+    const std::string type = column != nullptr ? column->type : "";
+    return type == "bytea" || type.ends_with("blob") || type.find("binary") != std::string::npos;
+}
+
 Sql mentions_text(const TableSql& t, const std::string& text) {
     const Sql part = t.dialect.exact_text(Sql::value(text));
     Sql in_error = t.dialect.contains(t.dialect.exact_text(whole_last_error(t)), part);
@@ -286,6 +292,21 @@ Sql matches_filter(const JobView& view, const JobFilter& filter) {
     return conjunction(conditions);
 }
 
+Sql matches_erasure(const TableSql& t, const EraseQuery& query) {
+    if (query.search) {
+        const Sql payload = payload_as_string(t);
+        return t.dialect.contains_in_any_case(
+            has_binary_payload(t) ? payload : t.dialect.bytes_of(payload), *query.search);
+    }
+    if (!query.key) return id_among(t, query.ids);
+    const auto is_key = [&](Role role) {
+        if (!t.has(role)) return Sql();
+        return t.dialect.exact_text(t.as_text(t.column(role))) + " = " +
+               t.dialect.exact_text(Sql::value(*query.key));
+    };
+    return either_of(is_key(Role::partition_key), is_key(Role::unique_key));
+}
+
 Sql id_among(const TableSql& t, std::span<const Id> ids) {
     if (ids.empty()) return "false";
     const Sql list = Sql::value(t.dialect.list_of(ids));
@@ -312,10 +333,7 @@ Sql has_last_error(const TableSql& t, std::string_view error) {
 Sql payload_as_string(const TableSql& t) {
     const std::string payload = t.column(Role::payload);
     const auto* column = t.find(Role::payload);
-    const std::string type = column != nullptr ? column->type : "";
-    const bool binary =
-        type == "bytea" || type.ends_with("blob") || type.find("binary") != std::string::npos;
-    if (binary) return payload;
+    if (has_binary_payload(t)) return payload;
     const bool text = column != nullptr && is_text(*column);
     // A cast of SQLite's blobs to text would end at a zero byte, but exact_text() does not.
     if (text || t.dialect.capabilities().dynamic_types) return t.dialect.exact_text(payload);

@@ -80,6 +80,9 @@ struct JobView {
 // The caller must still compare the fingerprint; see admin::ids_with_fingerprint().
 [[nodiscard]] Sql matches_filter(const JobView& view, const JobFilter& filter);
 
+// The condition that the query selects a job. The table must have a column that it can compare.
+[[nodiscard]] Sql matches_erasure(const TableSql& t, const EraseQuery& query);
+
 // The condition that a job has one of these ids, which must be in the form of canonical_id().
 [[nodiscard]] Sql id_among(const TableSql& t, std::span<const Id> ids);
 

@@ -68,6 +68,10 @@ Statement select_signals_of(const WorkflowSql& w, const std::string& job, std::s
         limit);
 }
 
+Statement select_all_signals(const WorkflowSql& w) {
+    return w.table().statement(w.promises_where("scope > 'signal:' AND scope < 'signal;'"));
+}
+
 Statement select_waits_of(const WorkflowSql& w, const std::string& job, std::size_t limit) {
     return first_rows_of(
         w, w.waits_where("job_id = " + Sql::value(job)) + " ORDER BY ticket + 0 DESC, ordinal",

@@ -33,4 +33,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_running_attempts(const WorkflowSql& w, std::span<const Id> jobs);
 [[nodiscard]] Statement select_jobs_to_cancel(const WorkflowSql& w);
 
+// Selects the unread signals of all jobs, without their values.
+[[nodiscard]] Statement select_all_signals(const WorkflowSql& w);
+
 } // namespace rowq::detail::sql

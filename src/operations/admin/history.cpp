@@ -1,6 +1,7 @@
 #include "operations/admin/history.hpp"
 
 #include "engine/control/transitions.hpp"
+#include "foundation/base/json_object.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "operations/admin/job_tables.hpp"
 #include "operations/admin/workflows.hpp"
@@ -181,8 +182,11 @@ bool is_reproduced(const sql::CatalogColumn& column, const TableSpec& table, con
     const auto* described = table.find_named(column.name);
     if (described == nullptr) return false;
     switch (described->role) {
-    case Role::data:
-    case Role::header_column: return false;
+    case Role::data: return false;
+    case Role::header_column:
+        return std::ranges::any_of(
+            split_json_object(run.headers).value_or(JsonMembers()),
+            [&](const auto& header) { return header.name == column.name; });
     case Role::partition_key:
         return run.partition_key || column.default_value.value_or("NULL") == "NULL";
     default: return true;

@@ -29,6 +29,7 @@ struct DoctorCommand {
     std::string max_transaction_age = "5m";
     std::string max_lock_wait = "5s";
     std::string max_due_age = "1m";
+    int max_dead_percent = DoctorOptions().max_dead_percent;
 };
 
 std::vector<std::string> split_at(const std::string& text, char separator) {
@@ -176,7 +177,7 @@ void run_doctor(const GlobalOptions& globals, const DoctorCommand& command) {
     const DoctorOptions options{
         parse_duration("--max-transaction-age", command.max_transaction_age),
         parse_duration("--max-lock-wait", command.max_lock_wait),
-        parse_duration("--max-due-age", command.max_due_age)};
+        parse_duration("--max-due-age", command.max_due_age), command.max_dead_percent};
     bool healthy = true;
     for (const auto& table : tables_to_examine(globals)) {
         const auto admin = admin_options(table, command);
@@ -212,7 +213,12 @@ void add_doctor(CLI::App& app, const GlobalOptions& globals) {
         "Warn about longer waits for locks. Default: 5s");
     doctor->add_option(
         "--max-due-age", command->max_due_age,
-        "Warn about jobs that are due for longer without progress. Default: 1m");
+        "Warn about jobs that are due for longer, unless a pause or a limit holds them. Default: 1m");
+    doctor
+        ->add_option(
+            "--max-dead-percent", command->max_dead_percent,
+            "Warn if a larger share of the latest jobs is dead or expired. Default: 10")
+        ->check(CLI::Range(0, 100));
     doctor->callback([&globals, command] { run_doctor(globals, *command); });
 }
 

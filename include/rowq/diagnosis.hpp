@@ -44,14 +44,17 @@ enum class Severity : std::uint8_t {
 /// Returns the enumerator's name, such as "warning".
 [[nodiscard]] ROWQ_API std::string_view to_string(Severity severity) noexcept;
 
-/// How long things may last before Admin::doctor() warns about them. Zero reports every case.
+/// The thresholds at which Admin::doctor() warns. Zero reports every case.
 struct DoctorOptions {
     /// The age of an open transaction or snapshot. Raise it if row-lock handlers run longer.
     std::chrono::milliseconds max_transaction_age = std::chrono::minutes(5);
     /// How long a session may wait for a lock.
     std::chrono::milliseconds max_lock_wait = std::chrono::seconds(5);
-    /// How long a job or a schedule may be due without progress.
+    /// How long a job or a schedule may be due. Set it to the longest wait that you accept.
     std::chrono::milliseconds max_due_age = std::chrono::minutes(1);
+    /// How many of the last 100 jobs of a queue or a kind may be dead or expired: 0 to 100. Among fewer
+    /// jobs, it is their share in percent, and at least five must have ended that way.
+    int max_dead_percent = 10;
 };
 
 /// A problem that Admin::doctor() found.

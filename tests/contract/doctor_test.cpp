@@ -72,7 +72,7 @@ public:
     [[nodiscard]] std::string own_problems() const {
         const std::set<std::string> unrelated{"unsafe_durability", "old_transaction",
                                               "purge_lag",         "connection_headroom",
-                                              "queue_stalled",     "sequence_behind"};
+                                              "jobs_overdue",      "sequence_behind"};
         std::string problems;
         for (std::size_t i = 0; i < report_.findings.size(); ++i) {
             const auto& finding = report_.findings[i];
@@ -333,7 +333,7 @@ TEST_P(DoctorOnEachDatabase, reports_queues_without_workers_pauses_and_stuck_job
     admin.pause("it's mail");
     admin.pause("later");
     const auto paused = examine();
-    EXPECT_TRUE(paused.has("warning queue_paused", "[queue=it's mail]"));
+    EXPECT_TRUE(paused.has("info jobs_overdue", "[queue=it's mail]"));
     EXPECT_TRUE(paused.has("info queue_paused", "rowq resume --queue later"));
     EXPECT_FALSE(paused.has("warning no_worker"));
     admin.resume();
@@ -493,6 +493,23 @@ TEST_P(DoctorOnPostgres, reports_settings_of_the_table_and_the_database) {
     EXPECT_TRUE(diagnosis.has("warning session_timeout", "idle_in_transaction_session_timeout"));
     EXPECT_TRUE(diagnosis.has("warning connection_headroom", alter + " CONNECTION LIMIT 4"));
     EXPECT_TRUE(diagnosis.has("warning invalid_index", "REINDEX INDEX CONCURRENTLY broken"));
+}
+
+TEST_P(DoctorOnPostgres, drops_the_leftover_of_a_rebuild) {
+    insert_range(session(), 1, 2);
+    EXPECT_ANY_THROW(
+        session().run("CREATE UNIQUE INDEX CONCURRENTLY jobs_claim_ccnew1 ON jobs (queue)"));
+    EXPECT_EQ(examine().fix_of("invalid_index"), "DROP INDEX CONCURRENTLY jobs_claim_ccnew1");
+}
+
+TEST_P(DoctorOnPostgres, finds_locked_rows_in_a_table_that_is_ordered_by_key) {
+    insert_range(session(), 1, 200);
+    order_by_account(database());
+    const auto locker = database().connect();
+    locker->run("BEGIN; SELECT FROM jobs FOR UPDATE");
+    const auto diagnosis = examine_at(
+        database().url(), jobs({.partition_key = true}).order(Ordering::key), report_everything);
+    EXPECT_TRUE(diagnosis.has("warning locked_rows", "[locked rows=200]"));
 }
 
 TEST_P(DoctorOnPostgres, works_where_nothing_may_be_written) {

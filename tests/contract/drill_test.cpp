@@ -1,5 +1,5 @@
 // Creates incidents as they happen in production. In each, the first reason of Admin::explain() must
-// be the true one, and Admin::doctor() must not call the table healthy.
+// be the true one, and Admin::doctor() must not call the table healthy, unless the jobs wait as an operator has asked.
 #include "support/private_server.hpp"
 #include "support/relay_to.hpp"
 #include "support/required.hpp"
@@ -172,13 +172,29 @@ protected:
     void expect_finding(const std::string& code, const std::string& detail = "") {
         await_text([&] { return warnings_of(admin(), patience); }, code, detail);
     }
+    void expect_only_info(const std::string& code, const std::string& detail) {
+        const auto findings = [&] {
+            std::string all;
+            for (const auto& one : admin().doctor(patience).findings) {
+                if (one.severity == Severity::info)
+                    all += text_of(one.code + ": " + one.message, one.evidence);
+            }
+            return all;
+        };
+        await_text(findings, code, detail);
+        EXPECT_EQ(warnings_of(admin(), patience), "");
+    }
+    void expect_intended_wait(int job, const std::string& code, const std::string& detail = "") {
+        expect_reason(job, code, detail);
+        expect_only_info("jobs_overdue", "cause " + code);
+    }
     void expect(int job, const std::string& code, const std::string& detail) {
         expect_reason(job, code, detail);
         expect_finding(code, detail);
     }
     void expect_stall(int job, const std::string& code, const std::string& detail = "") {
         expect_reason(job, code, detail);
-        expect_finding("queue_stalled", "cause " + code);
+        expect_finding("jobs_overdue", "cause " + code);
     }
 
     rowq::Table<void> table = describe(ClaimStrategy::lease);
@@ -226,13 +242,13 @@ TEST_P(Drill, one_of_thousands_of_queues_has_no_worker) {
 TEST_P(Drill, a_pause_is_forgotten) {
     admin().pause("q");
     work();
-    expect_stall(1, "paused");
+    expect_intended_wait(1, "paused");
 }
 
 TEST_P(Drill, the_only_worker_hangs) {
     hang_in_job_1();
     expect_stall(2, "workers_busy", "Job 1 has been running");
-    expect_finding("queue_stalled", "[running job=1]");
+    expect_finding("jobs_overdue", "[running job=1]");
 }
 
 TEST_P(Drill, a_handler_ignores_its_timeout) {
@@ -255,7 +271,9 @@ TEST_P(Drill, a_hung_job_of_another_queue_occupies_the_pool) {
 TEST_P(Drill, a_hung_job_holds_the_only_slot) {
     admin().set_limit({.queue = "q", .concurrency = 1});
     hang_in_job_1().workers(4);
-    expect_stall(2, "concurrency_limited");
+    expect_intended_wait(2, "concurrency_limited");
+    patience.max_due_age = 10ms;
+    expect_finding("long_running_job", "[running job=1]");
 }
 
 TEST_P(DrillOnServers, a_hung_job_holds_up_its_key) {
@@ -301,18 +319,43 @@ TEST_P(Drill, every_job_dies) {
     expect_finding("jobs_failing", "SMTP is down");
 }
 
-TEST_P(Drill, a_rate_of_one_per_hour_holds_new_jobs) {
-    sql("UPDATE jobs SET retry_after = " + instant_from_now(database(), -1));
+TEST_P(Drill, two_of_five_jobs_die_with_or_without_a_history) {
+    keep_history();
+    admin().set_history({.queue = "unrecorded", .enabled = false});
+    sql("UPDATE jobs SET queue = 'unrecorded' WHERE id > 25");
+    for (const char* queue : {"q", "unrecorded"})
+        work_with(
+            [](const std::string& payload) {
+                return std::stoi(payload) % 5 < 2 ? dead_letter() : ack();
+            },
+            queue);
+    expect_finding("jobs_dying", "[queue=q] [dead=10]");
+    expect_finding("jobs_dying", "[queue=unrecorded] [dead=10]");
+    EXPECT_EQ(warnings_of(admin(), {.max_dead_percent = 40}), "");
+}
+
+TEST_P(Drill, most_jobs_expire) {
+    keep_history();
+    sql("DELETE FROM jobs WHERE id > 2");
+    work();
+    Publisher<std::string>(*workers, table, "unserved")
+        .push_many(std::vector<std::string>(19, "x"), {.expires = 100ms});
+    expect_finding("jobs_dying", "[expired=19]");
+    admin().delete_all({.state = JobState::expired});
+    EXPECT_EQ(warnings_of(admin(), {}), "");
+}
+
+TEST_P(Drill, a_rate_of_one_per_hour_holds_jobs) {
     admin().set_limit({.queue = "q", .rate = Rate{1, 1h}});
     work();
-    expect_stall(2, "rate_limited");
+    expect_intended_wait(2, "rate_limited");
 }
 
 TEST_P(DrillOnServers, a_rate_holds_one_tenant) {
     use_one_key();
     admin().set_limit({.queue = "q", .per_partition_key = true, .rate = Rate{1, 1h}});
     work();
-    expect_stall(2, "rate_limited", "partition key a");
+    expect_intended_wait(2, "rate_limited", "partition key a");
 }
 
 TEST_P(DrillOnServers, the_worker_cannot_enforce_a_limit) {
@@ -382,7 +425,7 @@ TEST_P(DrillOnServers, the_cause_is_one_that_rowq_cannot_see) {
 TEST_P(Drill, there_are_neither_workers_nor_control_tables) {
     sql("DROP TABLE rowq_workers");
     expect_reason(1, "ready", "Nothing was found");
-    expect_finding("queue_stalled", "cause unknown");
+    expect_finding("jobs_overdue", "cause unknown");
 }
 
 TEST_P(DrillOnServers, a_child_row_rejects_the_ack) {
@@ -573,7 +616,7 @@ TEST_P(Drill, urgent_jobs_starve_a_priority_for_two_days) {
         " WHERE id <= 5");
     work_slowly();
     expect_reason(1, "starved", "2 days");
-    expect_finding("priority_starved", "[priority=9]");
+    expect_finding("jobs_overdue", "[priority=9]");
 }
 
 TEST_P(Drill, a_schedule_skips_every_run_behind_a_job_in_backoff) {
@@ -634,7 +677,7 @@ TEST_P(LongDrill, a_flood_of_one_kind_delays_the_others) {
     sql("UPDATE jobs SET retry_after = now() - interval '45 min', kind = CASE WHEN id > 2990 THEN 'mail' ELSE 'export' END");
     work_slowly();
     expect_reason(3'000, "workers_busy");
-    expect_finding("kind_crowded_out", "[flooding kind=export]");
+    expect_finding("jobs_overdue", "[due for=45 min]");
 }
 
 // status.aviator.co/incidents/gzz8k1n16vs7
@@ -645,8 +688,7 @@ TEST_P(LongDrill, the_database_is_full) {
 }
 
 // status.rollbar.com/incidents/wcsfzbcww0vx
-// A known miss: no single statement takes long, and workers do not report how long theirs take.
-TEST_P(LongDrill, a_loaded_database_slows_every_statement_unnoticed) {
+TEST_P(LongDrill, a_loaded_database_slows_every_statement) {
     keep_history();
     insert_range(session(), 51, 1'000);
     sql("UPDATE jobs SET retry_after = now() - interval '141 s'");
@@ -654,6 +696,7 @@ TEST_P(LongDrill, a_loaded_database_slows_every_statement_unnoticed) {
     work().max_in_flight(2);
     await_records("1 = 1", 20);
     expect_reason(1'000, "jobs_ahead");
+    expect_finding("jobs_overdue");
 }
 
 // github.com/etalab/transport-site/issues/4406
@@ -673,7 +716,7 @@ TEST_P(LongDrill, a_dropped_index_makes_one_kind_slow) {
     work_with([](const std::string& payload) {
         if (std::stoi(payload) > 35) std::this_thread::sleep_for(1s);
     }).workers(15);
-    expect_finding("jobs_slower", "[kind=verify]");
+    expect_only_info("jobs_slower", "[kind=verify]");
 }
 
 // buttondown.com/blog/incident-0010
@@ -820,6 +863,7 @@ TEST_P(Drill, a_busy_and_healthy_queue_yields_no_warning) {
 TEST_P(LongDrill, retries_a_deployment_and_a_killed_worker_yield_no_warning) {
     keep_history();
     insert_range(session(), 51, 20'000);
+    sql("UPDATE jobs SET retry_after = now()");
     const WorkerArguments busy{
         {"workers", "30"}, {"until", gate_file()}, {"heed_stop", "1"}, {"grace_ms", "0"}};
     const auto killed = start(busy), replaced = start(busy);
@@ -842,7 +886,7 @@ TEST_P(LongDrill, retries_a_deployment_and_a_killed_worker_yield_no_warning) {
     await_records("outcome = 'crashed'", 30);
     for (int i = 1; i <= 5; ++i) {
         await_records("outcome = 'succeeded'", 200 * i);
-        EXPECT_EQ(warnings_of(admin(), {}), "");
+        EXPECT_EQ(warnings_of(admin(), {.max_due_age = 1h}), "");
     }
 }
 

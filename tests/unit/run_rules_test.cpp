@@ -65,6 +65,18 @@ TEST_F(JudgedRuns, a_host_is_slow_at_one_of_its_kinds) {
     alternate({.worker = "b:1", .run_time = 2s}, {});
     add(50, {.kind = "ping", .worker = "b:1"});
     EXPECT_EQ(hosts(), "host_slow b");
+    EXPECT_EQ(rules.judge_hosts(runs).at(0).severity, Severity::info);
+}
+
+TEST_F(JudgedRuns, the_share_of_dead_and_expired_jobs_is_that_of_the_last_hundred) {
+    add(4, {.outcome = Ending::dead});
+    EXPECT_FALSE(rules.judge_endings(runs));
+    add(186, {.outcome = Ending::expired});
+    add(89, {});
+    EXPECT_EQ(
+        rules.judge_endings(runs).value().message, "11 of the last 100 jobs are dead or expired");
+    add(1, {});
+    EXPECT_FALSE(rules.judge_endings(runs));
 }
 
 TEST_F(JudgedRuns, new_jobs_show_that_a_kind_fails_and_retries_do_not) {

@@ -22,6 +22,7 @@ public:
 
     void run() {
         using enum RunOutcome;
+        check_unrecorded_queues();
         const auto newest = read({.since = since_}, newest_records);
         if (newest.empty()) return;
         for (auto& finding : rules_.judge_hosts(newest)) {
@@ -32,6 +33,7 @@ public:
         report(rules_.judge_crashes(crashes));
         check_jobs(crashes);
         for (const auto outcome : {interrupted, snoozed}) check_jobs(with_outcome(outcome));
+        for (const auto outcome : {dead, expired}) check_endings(with_outcome(outcome));
         for (const auto outcome : {failed, dead}) check_kinds(with_outcome(outcome));
         check_kinds(newest);
     }
@@ -79,6 +81,49 @@ private:
             const auto runs = read({.job = job});
             if (const auto finding = rules_.judge_job(runs); finding && still_matters(runs.front()))
                 report(finding);
+        }
+    }
+
+    void report_endings(
+        std::optional<Finding> finding, const std::string& queue, const std::string& kind = {}) {
+        if (!finding || exam_.has_found(finding->code, "queue", queue)) return;
+        if (!kind.empty()) finding->evidence.emplace_back("kind", kind);
+        finding->evidence = about_queue(queue, finding->evidence);
+        report(finding);
+    }
+
+    // A queue is judged as a whole, and then kind by kind, because its other jobs can hide a rare kind.
+    void check_endings(const Runs& sample) {
+        using enum RunOutcome;
+        std::set<std::pair<std::string, std::optional<std::string>>> subjects;
+        for (const auto& run : sample) {
+            subjects.emplace(run.queue, std::nullopt);
+            if (!run.kind.empty()) subjects.emplace(run.queue, run.kind);
+        }
+        for (const auto& [queue, kind] : subjects) {
+            const auto runs = read(
+                {.queue = queue,
+                 .kind = kind,
+                 .outcomes = {succeeded, dropped, dead, expired, redriven, deleted},
+                 .since = since_});
+            report_endings(rules_.judge_endings(runs), queue, kind.value_or(""));
+        }
+    }
+
+    // Where the history is off, the workers' counters still tell how many jobs have died lately.
+    void check_unrecorded_queues() {
+        const auto settings = recorder_for(tables_.target())->settings();
+        auto shared = require_shared_state(exam_.database(), tables_.target().table, "");
+        for (const auto& queue : exam_.stats().queues) {
+            const bool may_have_deaths = queue.dead.value > 0 || queue.workers > 0U;
+            if (!may_have_deaths || settings.of(queue.queue).enabled == true) continue;
+            Endings endings;
+            for (const auto& [minute, counted] :
+                 shared.counters(queue.queue, rules_.now - problem_memory)) {
+                endings.done += counted.succeeded + counted.dropped;
+                endings.dead += counted.dead;
+            }
+            report_endings(rules_.judge_endings(endings), queue.queue);
         }
     }
 

@@ -13,7 +13,6 @@
 #include <rowq/text.hpp>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -28,8 +27,8 @@ struct OldestJob {
     std::string queue;
     bool deferred = false;
     std::optional<Timestamp> due_since = {}; // empty if the table has no such time
-    std::optional<std::string> kind = {};    // empty until it has been read
 };
+using JobsByQueue = std::map<std::string, OldestJob>;
 
 // Finds the oldest due job of every queue. In the claim index, that is the first of one of the queue's
 // priorities, so the walk jumps over all others, and its cost does not depend on a queue's length.
@@ -39,7 +38,7 @@ public:
         for (const auto& scan : sql::choose_scans(view_, JobState::due)) walk(scan);
     }
 
-    std::map<std::string, OldestJob> by_queue;
+    JobsByQueue by_queue;
     bool complete = true;
 
 private:
@@ -117,7 +116,6 @@ struct QueuePulse {
         for (const auto& worker : live.workers) {
             for (const auto& subscription : worker.subscriptions) {
                 const auto& kinds = subscription.kinds;
-                has_kinds |= subscription.serves(queue) && !kinds.empty();
                 if (kind && !kinds.empty() && std::ranges::count(kinds, *kind) == 0) continue;
                 if (subscription.serves(queue)) add(worker, subscription);
             }
@@ -125,7 +123,7 @@ struct QueuePulse {
     }
 
     bool has_workers = false;
-    bool has_kinds = false; // some of the queue's workers handle only certain kinds
+    bool has_free_worker = false;
     RecentOutcomes outcomes;
     bool all_failing = true; // the latest attempt of each worker
     std::optional<LiveState::Running> longest_running;
@@ -133,6 +131,7 @@ struct QueuePulse {
 private:
     void add(const WorkerInfo& worker, const WorkerSubscription& subscription) {
         has_workers = true;
+        has_free_worker |= subscription.busy < subscription.workers;
         const auto& own = subscription.outcomes;
         outcomes.succeeded_at = std::max(outcomes.succeeded_at, own.succeeded_at);
         outcomes.longest_run = std::max(outcomes.longest_run, own.longest_run);
@@ -153,6 +152,12 @@ bool has_code(const Reason& reason, std::initializer_list<std::string_view> code
     return std::ranges::count(codes, reason.code) > 0;
 }
 
+// True for the waits that end by themselves as long as the queue finishes jobs.
+bool is_wait_in_line(const Reason& reason) {
+    return has_code(
+        reason, {"backlog", "workers_busy", "jobs_ahead", "concurrency_limited", "rate_limited"});
+}
+
 std::optional<Timestamp> time_in(const Reason& reason, std::string_view name) {
     return parse_timestamp(fact_of(reason.evidence, name));
 }
@@ -169,19 +174,17 @@ public:
                  "jobs may be hidden from this user, and so from the doctor and from its workers",
                  {{"policies", std::move(policies)}},
                  "run the doctor as the table's owner, add a policy, or give the user BYPASSRLS"});
-        const auto suspects = find_suspects();
+        const auto earlier = find_old_jobs();
         const auto lease = unreported_lease();
-        // Heartbeats lag, and other programs' workers send none. So whatever seems stalled is looked
-        // at again when the next heartbeats are in, to see whether it has moved.
-        if (!suspects.empty() || !unexplained_.empty() || lease) {
+        // Heartbeats lag, so a job that has just started may still look due. Whatever seems overdue is
+        // therefore looked at again when the next heartbeats are in.
+        if (!earlier.empty() || lease) {
+            note_reached_limits();
             runtime::pause(std::chrono::milliseconds(control::sync_interval) * 3 / 2);
             refresh();
+            note_reached_limits();
+            check_ages(earlier);
         }
-        for (const auto& [job, first] : suspects) {
-            const auto cause = cause_of_stall(job);
-            if (cause && (cause->code != "running" || first.code == "running")) report(job, *cause);
-        }
-        report_unexplained();
         if (lease && lease == unreported_lease())
             add(
                 {"orphaned_lease", Severity::warning,
@@ -200,7 +203,6 @@ public:
             check_failures(queue, pulse);
             check_run_time(pulse);
         }
-        for (const auto& queue : backlogs_) check_crowding(queue);
     }
 
 private:
@@ -218,21 +220,8 @@ private:
                            {max_age_, 2 * pulse.outcomes.longest_run, 2 * control::sync_interval});
     }
 
-    // The counters cover workers that have just restarted, and those of older versions.
-    [[nodiscard]] bool finishes_jobs(
-        const std::string& queue, const std::optional<std::string>& kind) const {
-        const QueuePulse pulse(live(), queue, kind);
-        if (pulse.outcomes.succeeded_at || !pulse.has_workers || pulse.has_kinds)
-            return pulse.outcomes.succeeded_at > horizon(pulse);
-        const auto minutes =
-            require_shared_state(exam_.database(), tables_->target().table, "")
-                .counters(queue, std::chrono::floor<std::chrono::minutes>(horizon(pulse)));
-        return std::ranges::any_of(
-            minutes, [](const auto& one) { return one.second.succeeded > 0; });
-    }
-
-    [[nodiscard]] bool is_old(const OldestJob& job) const {
-        return !job.due_since || now() - *job.due_since >= max_age_;
+    [[nodiscard]] bool finishes_jobs(const QueuePulse& pulse) const {
+        return pulse.outcomes.succeeded_at > horizon(pulse);
     }
 
     // Jobs in a dead-letter queue look due, but no worker is meant to run them.
@@ -243,17 +232,15 @@ private:
         }) && !QueuePulse(live(), queue).has_workers;
     }
 
-    // A rate tells in advance that a job will wait too long.
-    [[nodiscard]] std::set<std::string> queues_with_slow_rates() const try {
-        std::set<std::string> queues;
+    // A high limit is reached only for a moment at a time. It then shows by the workers that it leaves free.
+    void note_reached_limits() try {
         for (const auto& status : list_limits(exam_.database(), tables_->target().table)) {
-            const auto& rate = status.limit.rate;
-            if (rate && rate->period / rate->jobs > max_age_) queues.insert(status.limit.queue);
+            const QueuePulse pulse(live(), status.limit.queue);
+            if (status.reached > 0 || (pulse.has_free_worker && finishes_jobs(pulse)))
+                limited_queues_.insert(status.limit.queue);
         }
-        return queues;
     } catch (const Error& error) {
         if (!control::is_unavailable(error)) throw;
-        return {};
     }
 
     [[nodiscard]] std::vector<JobInfo> some_jobs(const JobFilter& filter, std::size_t limit) const {
@@ -262,163 +249,96 @@ private:
         return jobs;
     }
 
-    // A queue that moves can hide a kind that does not, behind older jobs.
-    void add_idle_kinds(const OldestJob& oldest, std::vector<OldestJob>& jobs) {
-        if (!tables_->target().table.has(Role::kind) || !QueuePulse(live(), oldest.queue).has_kinds)
-            return;
-        for (const auto& queue : exam_.stats().queues) {
-            if (queue.queue != oldest.queue) continue;
-            for (const auto& kind : queue.kinds) {
-                if (!kind.oldest_due || finishes_jobs(queue.queue, kind.kind)) continue;
-                for (const auto& first : some_jobs(
-                         {.state = JobState::due, .queue = queue.queue, .kind = kind.kind}, 1)) {
-                    if (first.id != oldest.id)
-                        jobs.push_back(
-                            {first.id.value(), queue.queue, false, kind.oldest_due, kind.kind});
-                }
-            }
-        }
-    }
-
     // SQLite compares times as text, so a job in another format can look scheduled long after its time.
-    void add_overdue_text_times(std::vector<OldestJob>& jobs) const {
+    void add_overdue_text_times(JobsByQueue& jobs) const {
         if (exam_.database().kind() != db::Kind::sqlite) return;
         for (const auto& job : some_jobs({.state = JobState::scheduled}, 1'000)) {
             if (job.due_at < now() - max_age_)
-                return jobs.push_back({job.id.value(), job.queue, false, job.due_at});
+                jobs[job.queue] = {job.id.value(), job.queue, false, job.due_at};
         }
     }
 
-    [[nodiscard]] std::vector<std::pair<OldestJob, Reason>> find_suspects() {
-        const OldestJobs oldest(*tables_);
-        if (!oldest.complete)
-            exam_.add(
+    // The oldest due job of each queue, unless it is known to be young.
+    [[nodiscard]] JobsByQueue find_old_jobs() {
+        OldestJobs oldest(*tables_);
+        if (!oldest.complete && !std::exchange(is_incomplete_, true))
+            add(
                 {"progress_unknown",
                  Severity::warning,
                  "the search for due jobs took too long, so a queue may be stalled unnoticed",
                  {},
                  "add the claim index if it is missing, and see \"rowq stats --exact\""});
-        slow_rates_ = queues_with_slow_rates();
+        std::erase_if(oldest.by_queue, [&](const auto& one) {
+            return one.second.due_since > now() - max_age_ || is_dead_letter(one.first);
+        });
+        add_overdue_text_times(oldest.by_queue);
+        return std::move(oldest.by_queue);
+    }
+
+    void check_ages(const JobsByQueue& earlier) {
         std::vector<OldestJob> jobs;
-        for (const auto& [queue, job] : oldest.by_queue) {
-            if (is_dead_letter(queue)) continue;
-            if (is_old(job) || slow_rates_.contains(queue)) jobs.push_back(job);
-            if (is_old(job)) add_idle_kinds(job, jobs);
+        for (const auto& [queue, job] : find_old_jobs()) {
+            if (earlier.contains(queue)) jobs.push_back(job);
         }
-        add_overdue_text_times(jobs);
         std::ranges::sort(jobs, {}, &OldestJob::due_since);
-        const auto is_idle = [&](const OldestJob& job) {
-            return !finishes_jobs(job.queue, job.kind);
-        };
-        const auto idle = static_cast<std::size_t>(
-            std::stable_partition(jobs.begin(), jobs.end(), is_idle) - jobs.begin());
-        std::size_t next = 0;
-        std::vector<std::pair<OldestJob, Reason>> suspects;
         const auto deadline = runtime::Deadline::after(max_explain_time);
-        for (; next < jobs.size() && std::ssize(suspects) < sql::threshold::findings; ++next) {
-            if (deadline.has_passed()) {
-                exam_.add(
+        int warnings = 0;
+        for (const auto& job : jobs) {
+            if (deadline.has_passed())
+                return add(
                     {"progress_unknown", Severity::warning,
                      "more queues have old jobs than can be explained quickly, so one may be stalled unnoticed",
-                     about_queue(jobs[next].queue, {}),
-                     "see \"rowq stats\", or raise --max-due-age"});
-                break;
-            }
-            if (auto cause = cause_of_stall(jobs[next])) suspects.emplace_back(jobs[next], *cause);
+                     about_queue(job.queue, {}), "see \"rowq stats\", or raise --max-due-age"});
+            const auto cause = cause_of_delay(job, earlier.at(job.queue).id != job.id);
+            const auto severity = severity_of(job, cause);
+            if (severity) report(job, cause, *severity);
+            if (severity == Severity::warning && ++warnings == sql::threshold::findings) return;
         }
-        for (; next < idle; ++next) unexplained_.push_back(jobs[next]);
-        return suspects;
     }
 
-    void report_unexplained() {
-        std::vector<std::string> others;
-        for (const auto& job : unexplained_) {
-            if (!finishes_jobs(job.queue, job.kind)) others.push_back(job.queue);
+    // `has_moved`: another job was the queue's oldest a moment ago.
+    [[nodiscard]] Reason cause_of_delay(const OldestJob& job, bool has_moved) const {
+        const auto found = explain_present(exam_.source(), job.id, exam_.options());
+        Reason first = found.reasons.front();
+        const bool is_due = found.job && sql::base_state(found.job->state) == JobState::due;
+        if (is_due ? has_moved && has_code(first, {"running", "row_locked", "ready", "unknown"})
+                   : first.code != "invalid_time")
+            return {
+                "backlog", "The queue moves, but its jobs wait long.",
+                "Add workers, or raise --max-due-age."};
+        // A job that waits its turn may also face an obstacle that will still be there afterwards.
+        const auto obstacle = std::ranges::find_if_not(found.reasons, is_wait_in_line);
+        if (obstacle != found.reasons.end() &&
+            !has_code(*obstacle, {"worker_filter", "row_security", "ready"}))
+            return *obstacle;
+        if (first.code == "ready") {
+            first.code = "unknown";
+            first.fix = "check that the queue's workers are running, and read their logs";
         }
-        if (others.empty()) return;
-        constexpr std::size_t max_bytes = 500;
-        exam_.add(
-            {"queue_stalled",
-             Severity::warning,
-             fmt::format("{} more queues have old due jobs and finish none", others.size()),
-             {{"queues", shortened(fmt::format("{}", fmt::join(others, ", ")), max_bytes)}},
-             "see \"rowq ls --state due\" and \"rowq explain\""});
+        return first;
     }
 
-    // False for the waits that end by themselves as long as the queue finishes jobs.
-    [[nodiscard]] bool is_obstacle(const Reason& reason, const OldestJob& job) const {
-        if (reason.code == "rate_limited")
-            return slow_rates_.contains(job.queue) &&
-                   time_in(reason, "until") > job.due_since.value_or(now()) + max_age_;
-        if (!is_old(job)) return false;
-        if (reason.blocking_job && reason.code != "workers_busy")
-            return !is_under_way(*reason.blocking_job, reason);
-        return !has_code(
-            reason, {"workers_busy", "jobs_ahead", "concurrency_limited", "worker_filter",
-                     "statement_waiting", "row_security", "deferred", "ready", "unknown"});
-    }
-
-    [[nodiscard]] bool is_under_way(const Id& blocker, const Reason& reason) const {
-        if (const auto found = live().running.find(blocker); found != live().running.end()) {
-            const auto& running = found->second.job;
-            return running.started_at > horizon(QueuePulse(live(), running.queue));
-        }
-        const auto job = find_job_summary(*tables_, blocker);
-        return !job || reason.code == "deferred" ||
-               (is_queued(job->state) && job->due_at <= now() + max_age_) ||
-               job->state == JobState::running || job->state == JobState::done;
+    // Empty if nothing shows that the job is late.
+    [[nodiscard]] std::optional<Severity> severity_of(
+        const OldestJob& job, const Reason& cause) const {
+        if (has_code(cause, {"dead", "cancelled", "expired"}) ||
+            (cause.code == "running" && !live().available))
+            return std::nullopt;
+        if (!job.due_since && (is_wait_in_line(cause) || cause.blocking_job)) return std::nullopt;
+        const bool is_limited = has_code(cause, {"rate_limited", "concurrency_limited"}) ||
+                                (limited_queues_.contains(job.queue) &&
+                                 (is_wait_in_line(cause) || cause.code == "unknown"));
+        // check_waits() tells whether the wait of the job before it can end.
+        const bool is_intended = is_limited || live().pause_of(job.queue) != nullptr ||
+                                 job.deferred || cause.code == "batch_wait" ||
+                                 is_behind_waiting_job(cause);
+        return is_intended ? Severity::info : Severity::warning;
     }
 
     [[nodiscard]] bool is_behind_waiting_job(const Reason& reason) const {
         const auto job =
             reason.blocking_job ? find_job_summary(*tables_, *reason.blocking_job) : std::nullopt;
         return job && job->state == JobState::waiting;
-    }
-
-    // Whether the job has a place in a line that moves. One that workers pass over has none.
-    [[nodiscard]] bool waits_its_turn(
-        const OldestJob& job, const std::vector<Reason>& reasons) const {
-        if (!is_old(job) || job.deferred) return true;
-        const bool is_in_line = std::ranges::any_of(reasons, [](const Reason& one) {
-            return one.blocking_job ||
-                   has_code(
-                       one, {"workers_busy", "jobs_ahead", "concurrency_limited", "rate_limited"});
-        });
-        // Without due times, only the age of the running jobs shows how long it has been stuck.
-        const QueuePulse pulse(live(), job.queue);
-        const bool may_be_new = !job.due_since && pulse.longest_running &&
-                                pulse.longest_running->job.started_at > horizon(pulse);
-        return is_in_line && (may_be_new || finishes_jobs(job.queue, job.kind));
-    }
-
-    // Empty if the job has moved on, or waits its turn.
-    [[nodiscard]] std::optional<Reason> cause_of_stall(OldestJob job) {
-        const auto found = explain_present(exam_.source(), job.id, exam_.options());
-        const auto& reasons = found.reasons;
-        const Reason& first = reasons.front();
-        if (first.code == "invalid_time") return first;
-        if (!found.job || sql::base_state(found.job->state) != JobState::due ||
-            has_code(first, {"dead", "cancelled", "expired", "batch_wait"}) ||
-            (first.code == "running" && !live().available))
-            return std::nullopt;
-        job.kind = found.job->kind;
-        const auto obstacle = std::ranges::find_if(
-            reasons, [&](const Reason& reason) { return is_obstacle(reason, job); });
-        if (obstacle != reasons.end()) return *obstacle;
-        if (is_behind_waiting_job(first)) { // check_waits() tells whether that can end
-            add(
-                {"behind_waiting_job", Severity::info,
-                 "due jobs are held up by a waiting job before them", evidence_of(job, first),
-                 first.fix});
-            return std::nullopt;
-        }
-        if (!waits_its_turn(job, reasons)) return first;
-        if (!is_old(job) || !job.due_since || job.deferred) return std::nullopt;
-        backlogs_.insert(job.queue);
-        add(
-            {"backlog", Severity::info, "a queue finishes jobs, but its oldest one has waited long",
-             evidence_of(job, first), first.fix});
-        return std::nullopt;
     }
 
     // A locked_at column usually belongs to another framework, whose workers send no heartbeats.
@@ -447,7 +367,7 @@ private:
             if (job.attempt <= few_attempts || job.last_error ||
                 exam_.has_found("crash_loop", "job", rowq::to_string(job.id.value())) ||
                 QueuePulse(live(), job.queue).outcomes.failures > 0 ||
-                finishes_jobs(job.queue, job.kind))
+                finishes_jobs(QueuePulse(live(), job.queue, job.kind)))
                 continue;
             add(
                 {"crash_loop", Severity::warning,
@@ -469,28 +389,18 @@ private:
         return evidence;
     }
 
-    void report(const OldestJob& job, Reason cause) {
-        if (has_code(cause, {"ready", "jobs_ahead"})) {
-            cause.code = "unknown";
-            cause.fix = "check that the queue's workers are running, and read their logs";
-            if (!live().available)
-                cause.fix += "; \"rowq migrate\" lets them report their progress";
-        }
+    void report(const OldestJob& job, const Reason& cause, Severity severity) {
         Finding finding{
-            "queue_stalled", Severity::warning,
-            fmt::format("due jobs make no progress: cause {}", cause.code), evidence_of(job, cause),
-            cause.fix};
+            "jobs_overdue", severity,
+            fmt::format("a queue's oldest due job has waited long: cause {}", cause.code),
+            evidence_of(job, cause), cause.fix};
         if (cause.code == "no_worker") {
             finding.code = cause.code;
             finding.message = "a queue has due jobs but no live worker";
-        } else if (cause.code == "starved") {
-            finding.code = "priority_starved";
-            finding.message =
-                "a queue finishes urgent jobs, but never reaches those of another priority";
         }
         if (const auto running = QueuePulse(live(), job.queue).longest_running)
             std::ranges::move(about_running(*running), std::back_inserter(finding.evidence));
-        exam_.add(std::move(finding));
+        add(std::move(finding));
     }
 
     [[nodiscard]] Evidence about_running(const LiveState::Running& running) const {
@@ -506,7 +416,7 @@ private:
         constexpr std::size_t a_few = 3;
         if (exam_.has_found("jobs_failing", "queue", queue)) return;
         const auto& outcomes = pulse.outcomes;
-        const bool worked_recently = outcomes.succeeded_at > horizon(pulse);
+        const bool worked_recently = finishes_jobs(pulse);
         if (!outcomes.failed_job || outcomes.succeeded_at > outcomes.failed_at ||
             (worked_recently ? outcomes.failures < long_failure_streak || !pulse.all_failing
                              : outcomes.failures < a_few))
@@ -563,33 +473,6 @@ private:
         });
     }
 
-    // Whoever pushes a flood expects it to take a while. The queue's other kinds do not.
-    void check_crowding(const std::string& name) {
-        constexpr std::int64_t flood_jobs = 1'000, flood_percent = 90, delay_factor = 15;
-        if (!tables_->target().table.has(Role::kind)) return;
-        const auto& queues = exam_.stats().queues;
-        const auto queue = std::ranges::find(queues, name, &QueueStats::queue);
-        if (queue == queues.end()) return;
-        const auto due = [](const KindStats& kind) { return kind.jobs.at(JobState::due).value; };
-        const auto flood = std::ranges::max_element(queue->kinds, {}, due);
-        if (flood == queue->kinds.end() ||
-            due(*flood) < std::max(flood_jobs, queue->due.value * flood_percent / 100))
-            return;
-        for (const auto& kind : queue->kinds) {
-            const auto waited = now() - kind.oldest_due.value_or(now());
-            if (&kind == &*flood || waited / delay_factor <= max_age_) continue;
-            add(
-                {"kind_crowded_out", Severity::warning,
-                 "jobs wait long behind a flood of another kind",
-                 about_queue(
-                     name, {{"kind", kind.kind},
-                            {"due for", rounded_duration(waited)},
-                            {"flooding kind", flood->kind},
-                            {"its due jobs", to_string(flood->jobs.at(JobState::due))}}),
-                 "give the flooding kind a queue of its own or a less urgent priority, or add workers"});
-        }
-    }
-
     // Nothing tells a hung handler from a slow one, so this becomes a warning only much later.
     void check_run_time(const QueuePulse& pulse) {
         const auto& running = pulse.longest_running;
@@ -605,9 +488,8 @@ private:
     Examination& exam_;
     const std::chrono::milliseconds max_age_ = exam_.options().max_due_age;
     std::unique_ptr<JobTables> tables_;
-    std::set<std::string> slow_rates_;
-    std::vector<OldestJob> unexplained_; // of idle queues beyond the limit on findings
-    std::set<std::string> backlogs_;     // the queues that move, but have old jobs
+    std::set<std::string> limited_queues_; // their limits hold jobs back
+    bool is_incomplete_ = false;           // a search for due jobs has given up
 };
 
 } // namespace

@@ -262,19 +262,13 @@ void check_workers(Examination& exam) {
     report_worker_problems(exam);
 }
 
-// A pause is deliberate, but easily forgotten. It becomes a warning once it holds jobs up.
+// A pause is deliberate, but easily forgotten.
 void check_pauses(Examination& exam) {
     for (const auto& pause : require_live_state(exam).pauses) {
         const auto name = pause.queue.value_or("");
-        const bool delays_jobs =
-            std::ranges::any_of(exam.stats().queues, [&](const QueueStats& queue) {
-                return queue.due.value > 0 && (!pause.queue || queue.queue == name);
-            });
         exam.add(
-            {"queue_paused", delays_jobs ? Severity::warning : Severity::info,
-             fmt::format(
-                 "{} is paused{}", pause.queue ? "a queue" : "the table",
-                 delays_jobs ? " and has due jobs" : ""),
+            {"queue_paused", Severity::info,
+             pause.queue ? "a queue is paused" : "the table is paused",
              about_queue(name, {{"paused for", age_text(exam.target().now - pause.since)}}),
              "rowq resume" + queue_option(name) + table_option(exam)});
     }

@@ -23,6 +23,7 @@ constexpr std::size_t repeated_interruptions = 5;
 constexpr std::size_t repeated_snoozes = 20;
 // The runs that show how a subject is doing now, and those that it is compared with.
 constexpr std::size_t current_runs = 10, reference_runs = 20;
+constexpr std::int64_t judged_endings = 100;
 
 // Crashes and lost claims come in bursts that say nothing about a handler. Neither do the jobs that
 // die with a parent, which have no attempt.
@@ -164,7 +165,7 @@ std::optional<Finding> compare_host(const RunRefs& own, const RunRefs& all, Time
         kinds.size() == 1 ? slowdown_of(own, timed_successes(peers), now) : std::nullopt;
     if (!slowdown) return std::nullopt;
     return Finding{
-        "host_slow", Severity::warning, "jobs take much longer on one host than on the others",
+        "host_slow", Severity::info, "jobs take much longer on one host than on the others",
         on_host(*slowdown), "check that host's load, memory, disk and network"};
 }
 
@@ -304,6 +305,34 @@ std::optional<Finding> RunRules::judge_failures(const Runs& runs) const {
         "fix its handler or what that depends on; see \"rowq errors\""};
 }
 
+// A job counts by its newest record, so one that an operator has redriven or deleted does not count as dead.
+std::optional<Finding> RunRules::judge_endings(const Runs& runs) const {
+    std::set<Id> seen;
+    Endings endings;
+    for (const auto& run : runs) {
+        if (endings.all() == judged_endings || !seen.insert(run.job).second) continue;
+        if (attempt_succeeded(&run)) ++endings.done;
+        if (run.outcome == RunOutcome::dead) ++endings.dead;
+        if (run.outcome == RunOutcome::expired) ++endings.expired;
+    }
+    return judge_endings(endings);
+}
+
+std::optional<Finding> RunRules::judge_endings(const Endings& endings) const {
+    const auto lost = endings.dead + endings.expired;
+    const bool may_be_chance = lost < 5 && endings.all() < judged_endings;
+    if (may_be_chance || lost * 100 <= endings.all() * options.max_dead_percent)
+        return std::nullopt;
+    return Finding{
+        "jobs_dying",
+        Severity::warning,
+        fmt::format("{} of the last {} jobs are dead or expired", lost, endings.all()),
+        {{"dead", std::to_string(endings.dead)}, {"expired", std::to_string(endings.expired)}},
+        endings.dead >= endings.expired
+            ? "see \"rowq errors\", fix the cause, and redrive or delete the jobs"
+            : "add workers, or give the jobs later deadlines"};
+}
+
 bool RunRules::may_be_slow(const Runs& runs) const {
     return notable_run_time(references_to(runs), now).has_value();
 }
@@ -315,8 +344,7 @@ std::optional<Finding> RunRules::judge_speed(const Runs& runs, const Runs& earli
     if (!evidence) return std::nullopt;
     evidence->emplace_back("compared with", time_in_seconds(reference.front()->ended_at));
     return Finding{
-        "jobs_slower", Severity::warning, "jobs of one kind take much longer than before",
-        *evidence,
+        "jobs_slower", Severity::info, "jobs of one kind take much longer than before", *evidence,
         "look at what has changed since: a release, a migration, or a service that the handler calls"};
 }
 

@@ -33,6 +33,13 @@ inline constexpr std::chrono::minutes problem_memory{15};
 // The value of a fact, or "".
 [[nodiscard]] std::string fact_of(const Evidence& evidence, std::string_view name);
 
+// How the latest jobs of a queue or a kind have ended.
+struct Endings {
+    std::int64_t done = 0, dead = 0, expired = 0;
+
+    [[nodiscard]] std::int64_t all() const noexcept { return done + dead + expired; }
+};
+
 struct RunRules {
     Timestamp now;
     DoctorOptions options = {};
@@ -43,6 +50,10 @@ struct RunRules {
     [[nodiscard]] std::optional<Finding> judge_crashes(const Runs& runs) const;
     // Finds that one job keeps crashing, being interrupted or snoozing.
     [[nodiscard]] std::optional<Finding> judge_job(const Runs& runs) const;
+
+    // These find that too many jobs are dead or expired. The caller adds whose jobs they are.
+    [[nodiscard]] std::optional<Finding> judge_endings(const Runs& runs) const;
+    [[nodiscard]] std::optional<Finding> judge_endings(const Endings& endings) const;
 
     // These take the records of one kind in one queue.
     [[nodiscard]] std::optional<Finding> judge_failures(const Runs& runs) const;

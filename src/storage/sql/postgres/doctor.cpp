@@ -58,12 +58,15 @@ constexpr const char* end_session =
     "COALESCE('end that transaction, or run: SELECT pg_terminate_backend(' || s.pid || ')',"
     " 'end the prepared transaction that holds the lock; see pg_prepared_xacts')";
 
+// A concurrent rebuild that fails leaves a copy beside the valid index. Rebuilding that would keep both.
 Probe pg_invalid_index(const TableSql& t) {
     return {
         .problem = problems::invalid_index,
         .message = "an index is invalid, as after a failed concurrent build, so no query uses it",
         .facts = {{"index", "CAST(CAST(indexrelid AS regclass) AS text)"}},
-        .fix = "'REINDEX INDEX CONCURRENTLY ' || CAST(indexrelid AS regclass)",
+        .fix =
+            "(SELECT CASE WHEN relname ~ '_cc(new|old)[0-9]*$' THEN 'DROP' ELSE 'REINDEX' END"
+            " FROM pg_class WHERE oid = indexrelid) || ' INDEX CONCURRENTLY ' || CAST(indexrelid AS regclass)",
         .from = "pg_index WHERE NOT indisvalid AND indrelid = " + any_relation(t) +
                 " AND NOT EXISTS (SELECT 1 FROM pg_stat_progress_create_index"
                 " WHERE relid = indrelid)"};
@@ -512,7 +515,12 @@ public:
 std::optional<Probe> PostgresDoctorSql::locked_rows(
     const TableSql& t, const std::string& queue, std::int64_t in_flight,
     const DoctorOptions& options) const {
-    const auto scan = ordered_scan(t, literal(queue));
+    // In order by key, the key has the role of the queue, and the index sorts a queue's jobs by it.
+    const auto* column = t.table.queue_column();
+    const auto scan =
+        t.table.ordered_by_key()
+            ? OrderedScan{column != nullptr ? t.dialect.quote(*column) + " = " + literal(queue) : "", " ORDER BY " + t.column(Role::queue)}
+            : ordered_scan(t, t.has(Role::queue) ? literal(queue) : "");
     const Sql head = "SELECT xmax FROM " + t.name + where({scan.filter, is_pending(t)}) +
                      scan.order_by + " LIMIT " + std::to_string(threshold::head_rows);
     return Probe{

@@ -96,6 +96,7 @@ nav:
           - docs/guides/operations/error-groups.md
           - docs/guides/operations/dashboard.md
           - docs/guides/operations/metrics.md
+          - docs/guides/operations/autoscaling.md
           - docs/guides/operations/tracing.md
           - docs/guides/operations/retention.md
           - docs/guides/operations/bench.md

@@ -114,7 +114,8 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
 void add_ui(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<UiCommand>();
     auto& access = command->dashboard.access;
-    auto* ui = app.add_subcommand("ui", "Serve the dashboard and its JSON API, until stopped");
+    auto* ui =
+        app.add_subcommand("ui", "Serve the dashboard, its JSON API and /metrics, until stopped");
     ui->footer("Example:\n  rowq ui\n"
                "  rowq ui --listen :8642 --token-file /etc/rowq/token --read-only");
     ui->add_option(

@@ -115,6 +115,9 @@ http::Response Dashboard::route(const http::Request& request) {
     const auto path = request.path.substr(prefix.size());
     if (std::find(page_paths.begin(), page_paths.end(), path) != page_paths.end())
         return asset_response("index.html", request);
+    if (path == "/metrics" && request.method == "GET")
+        return {
+            .content_type = std::string(MetricsExporter::content_type), .body = admin_.metrics()};
     if (path == "/api/openapi.json") return asset_response("openapi.json", request);
     if (const std::string_view folder = "/assets/"; path.starts_with(folder))
         return asset_response(path.substr(folder.size()), request);

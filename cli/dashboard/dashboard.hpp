@@ -1,4 +1,4 @@
-// Answers the HTTP requests of `rowq ui`: pages, their assets and the JSON API.
+// Answers the HTTP requests of `rowq ui`: pages, their assets, the JSON API and the metrics.
 #pragma once
 
 #include "dashboard/access_policy.hpp"

@@ -21,12 +21,19 @@ Admin LazyAdmin::get() {
     // Callers that waited for a failed attempt share its error instead of timing out in turn.
     if (failure_ && asked_at < failed_at_) std::rethrow_exception(failure_);
     try {
-        return admin_.emplace(broker_, describe(globals_), options_);
+        const AnyTable table = describe(globals_);
+        exporter_.watch(broker_, table, {.dead_letter = options_.dead_letter});
+        return admin_.emplace(broker_, table, options_);
     } catch (...) {
         failure_ = std::current_exception();
         failed_at_ = std::chrono::steady_clock::now();
         throw;
     }
+}
+
+std::string LazyAdmin::metrics() {
+    static_cast<void>(get());
+    return exporter_.text();
 }
 
 PushResult LazyAdmin::push_again(const Id& job) {

@@ -5,6 +5,7 @@
 
 #include <rowq/admin.hpp>
 #include <rowq/broker.hpp>
+#include <rowq/metrics.hpp>
 
 #include <chrono>
 #include <exception>
@@ -23,11 +24,14 @@ public:
     [[nodiscard]] Admin get();
     // See rowq::push_again(). Also throws like get().
     PushResult push_again(const Id& job);
+    // The table's backlog, in Prometheus's text format. Throws like get().
+    [[nodiscard]] std::string metrics();
 
 private:
     Broker broker_;
     const AdminOptions options_;
-    std::mutex mutex_; // guards the members below, and the caches in `globals_`
+    MetricsExporter exporter_; // watches the table once `admin_` is set
+    std::mutex mutex_;         // guards the members below, and the caches in `globals_`
     const GlobalOptions globals_;
     std::optional<Admin> admin_;
     std::exception_ptr failure_;

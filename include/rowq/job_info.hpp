@@ -141,7 +141,7 @@ struct KindStats {
 /// The backlog of one queue.
 struct QueueStats {
     std::string queue = {}; ///< empty if the table has no queue column
-    Count due = {};         ///< jobs that may be claimed now
+    Count due = {};         ///< jobs that may be claimed now, or whose sleep or timeout has ended
     Count deferred = {};    ///< jobs that wait for their unique keys
     Count scheduled = {};   ///< jobs that are not due yet and have not failed
     Count retrying = {};    ///< jobs that are backing off after a failure
@@ -170,6 +170,8 @@ struct TableStats {
     std::vector<QueueStats> queues = {}; ///< in name order
     bool more_queues = false;            ///< the table may have queues that are not listed
     bool paused = false;                 ///< the whole table is paused
+    /// Jobs are waiting, and no worker has yet seen an event, a signal or a result that may wake them.
+    bool has_pending_wakeups = false;
 };
 
 /// Dead and retrying jobs of one kind whose last errors have the same cause. Text is untrusted.

@@ -74,6 +74,8 @@ public:
     /// @param metrics The broker's observer, or one to which that passes its events.
     /// @throws Error `invalid_config` if `metrics` is null.
     MetricsExporter(std::shared_ptr<const Metrics> metrics, const Broker& broker);
+    /// Reports only the tables that it watches, for a process that runs no jobs.
+    MetricsExporter();
     ~MetricsExporter();
     MetricsExporter(const MetricsExporter&) = delete;
     MetricsExporter& operator=(const MetricsExporter&) = delete;

@@ -437,4 +437,16 @@ TEST_P(UiAccess, survives_deep_json_and_extreme_counters) {
     post("/pause", std::string(100'000, '[') + std::string(100'000, ']'), 400);
 }
 
+TEST_P(Ui, serves_the_backlog_without_a_worker) {
+    shell("rowq push x");
+    serve("--read-only", "ROWQ_UI_TOKEN=0123456789abcdef");
+    EXPECT_EQ(send("GET /metrics").status, 401);
+    std::string text;
+    EXPECT_TRUE(eventually([&] {
+        text = send("GET /metrics", "Authorization: Bearer 0123456789abcdef\r\n").body;
+        return text.find(R"(queue="default",state="due"} 1)") != std::string::npos;
+    })) << text;
+    EXPECT_EQ(text.find("rowq_ready"), std::string::npos); // it would be 0, and raise an alert
+}
+
 }} // namespace rowq::test

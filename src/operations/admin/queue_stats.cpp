@@ -1,10 +1,14 @@
 #include "operations/admin/queue_stats.hpp"
 
 #include "foundation/base/value_conversions.hpp"
+#include "operations/admin/job_list.hpp"
 #include "operations/admin/scan_walker.hpp"
+#include "operations/admin/workflows.hpp"
 #include "storage/sql/reports/job_queries.hpp"
 #include "storage/sql/schema/column_types.hpp"
 #include "storage/sql/states/job_view.hpp"
+#include "storage/sql/workflow/wakeups.hpp"
+#include "storage/sql/workflow/workflow_queries.hpp"
 
 #include <algorithm>
 #include <array>
@@ -33,6 +37,7 @@ struct QueueCounts : StateCounts {
 struct JobCounts {
     std::map<std::string, QueueCounts> queues = {};
     bool more_queues = false; // other queues may have unfinished or dead jobs
+    bool has_pending_wakeups = false;
 };
 
 // A small table is counted in one query. In a large one, each queue's due, delayed, dead and done
@@ -418,6 +423,49 @@ JobCounts count_jobs(
     return JobCounter(tables, view, known).count(exact);
 }
 
+void count_as_due(StateCounts& counts, Timestamp since, Count::Accuracy accuracy) {
+    Count &due = counts[JobState::due], &waiting = counts[JobState::waiting];
+    due = {due.value + 1, std::max(due.accuracy, accuracy)};
+    if (waiting.value > 0) --waiting.value;
+    counts.oldest_due = std::min(counts.oldest_due.value_or(since), since);
+}
+
+// Only a worker wakes a job. If there is none, the rows alone would never show that one is needed.
+void add_ended_waits(const JobTables& tables, JobCounts& counts, bool exact) try {
+    const auto has_waiting_jobs = [](auto& queue) {
+        return queue.second[JobState::waiting].value > 0;
+    };
+    if (std::ranges::none_of(counts.queues, has_waiting_jobs)) return;
+    WorkflowReader workflows(tables);
+    if (!workflows.is_available()) return;
+    const auto& w = workflows.store().statements();
+    const auto now = tables.target().now;
+    const auto next_wakeup = as_integer(tables.read(sql::select_agenda(w)).at(0, 0));
+    counts.has_pending_wakeups = next_wakeup && *next_wakeup <= now.time_since_epoch().count();
+
+    const std::size_t limit = exact ? INT32_MAX : 2'000;
+    const auto waits =
+        sql::WorkflowSql::read_waits(tables.read(sql::select_timed_out_waits(w, now, limit)));
+    const auto accuracy = waits.size() < limit ? Count::Accuracy::exact : Count::Accuracy::at_least;
+    std::map<Id, Timestamp> ended_at;
+    std::vector<Id> ids;
+    for (const auto& wait : waits) {
+        const auto id = canonical_id(tables.target(), wait.job);
+        if (id && ended_at.emplace(*id, wait.until.value_or(now)).second) ids.push_back(*id);
+    }
+    workflow::for_each_page(ids, [&](std::span<const Id> page) {
+        for (const auto& [id, job] : read_job_infos(
+                 tables, tables.views().front(), {.ids = {page.begin(), page.end()}}, 0)) {
+            if (job.state != JobState::waiting) continue;
+            auto& queue = counts.queues[job.queue];
+            count_as_due(queue, ended_at[id], accuracy);
+            if (!job.kind.empty()) count_as_due(queue.kinds[job.kind], ended_at[id], accuracy);
+        }
+    });
+} catch (const Error& error) {
+    if (!control::is_unavailable(error)) throw;
+}
+
 constexpr std::int64_t max_listed_queues = 1'000;
 constexpr std::size_t max_listed_kinds = 100; // per queue
 
@@ -505,11 +553,13 @@ TableStats table_stats(const JobTables& tables, const StatsOptions& options) {
         for (auto& [kind, more] : dead_letters.queues[""].kinds)
             add(counts.queues[""].kinds[kind], more);
     }
+    add_ended_waits(tables, counts, options.exact);
     TableStats stats{
         .now = tables.target().now,
         .more_queues = counts.more_queues,
         .paused = std::ranges::any_of(
-            tables.live().pauses, [](const Pause& pause) { return !pause.queue; })};
+            tables.live().pauses, [](const Pause& pause) { return !pause.queue; }),
+        .has_pending_wakeups = counts.has_pending_wakeups};
     for (auto& [name, queue] : counts.queues) {
         if (options.exact || std::ssize(stats.queues) < max_listed_queues ||
             std::ranges::binary_search(in_use, name))

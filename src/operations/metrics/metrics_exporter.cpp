@@ -230,6 +230,10 @@ public:
         families.gauge(
             {"rowq_backlog_age_seconds", "Time since the rowq_queue_* values were read."}, labels,
             age.count());
+        families.gauge(
+            {"rowq_wakeups_pending",
+             "1 if a worker has yet to check whether waiting jobs can go on."},
+            labels, reading->stats->has_pending_wakeups);
         if (reading->schedules) collect_schedules(*reading->schedules, labels, families);
         const std::lock_guard lock(mutex_);
         for (const auto& one : health.subscriptions) {
@@ -251,9 +255,6 @@ private:
 using detail::metrics::WatchedTable;
 
 struct MetricsExporter::State {
-    State(std::shared_ptr<const Metrics> observer, const Broker& observed)
-        : metrics(std::move(observer)), broker(observed) {}
-
     [[nodiscard]] std::vector<WatchedTable*> watched() {
         const std::lock_guard lock(mutex);
         std::vector<WatchedTable*> all;
@@ -262,13 +263,17 @@ struct MetricsExporter::State {
     }
 
     std::shared_ptr<const Metrics> metrics;
-    const Broker& broker;
+    const Broker* broker = nullptr; // null, like `metrics`, if only tables are reported
     std::mutex mutex;
     std::map<std::string, WatchedTable> tables; // guarded by mutex; nothing is ever removed
 };
 
+MetricsExporter::MetricsExporter() : state_(std::make_unique<State>()) {}
+
 MetricsExporter::MetricsExporter(std::shared_ptr<const Metrics> metrics, const Broker& broker)
-    : state_(std::make_unique<State>(std::move(metrics), broker)) {
+    : MetricsExporter() {
+    state_->metrics = std::move(metrics);
+    state_->broker = &broker;
     if (!state_->metrics)
         throw Error(
             ErrorCode::invalid_config,
@@ -289,12 +294,15 @@ std::vector<prometheus::MetricFamily> MetricsExporter::collect() const {
     const auto tables = state_->watched();
     for (auto* const table : tables) table->refresh(); // all at once, so the waits overlap
     Families families;
-    state_->metrics->events_->collect(families);
-    const auto health = state_->broker.health();
-    collect_health(health, families);
-    families.counter(
-        {"rowq_conflicts_total", "Statements retried after a deadlock or serialization failure."},
-        {}, static_cast<double>(state_->broker.conflicts()));
+    const auto health = state_->broker != nullptr ? state_->broker->health() : Health();
+    if (state_->broker != nullptr) {
+        state_->metrics->events_->collect(families);
+        collect_health(health, families);
+        families.counter(
+            {"rowq_conflicts_total",
+             "Statements retried after a deadlock or serialization failure."},
+            {}, static_cast<double>(state_->broker->conflicts()));
+    }
     for (auto* const table : tables) table->collect(health, families);
     return families.take();
 }

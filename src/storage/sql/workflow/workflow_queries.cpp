@@ -90,6 +90,13 @@ Statement select_active_waits(const WorkflowSql& w, bool newest_first, std::size
         limit);
 }
 
+Statement select_timed_out_waits(const WorkflowSql& w, Timestamp now, std::size_t limit) {
+    const Sql condition = conjunction(
+        {w.table_key(), "check_us <= " + time_value(now), "until_us <= " + time_value(now),
+         "ticket + 0 > 0"});
+    return first_rows_of(w, w.waits_where(condition) + " ORDER BY check_us", limit);
+}
+
 Statement select_running_attempts(const WorkflowSql& w, std::span<const Id> jobs) {
     const auto& t = w.table();
     const bool leases = t.uses(ClaimStrategy::lease);

@@ -35,5 +35,8 @@ namespace rowq::detail::sql {
 
 // Selects the unread signals of all jobs, without their values.
 [[nodiscard]] Statement select_all_signals(const WorkflowSql& w);
+// Selects the active waits whose sleep or timeout has ended, oldest first.
+[[nodiscard]] Statement select_timed_out_waits(
+    const WorkflowSql& w, Timestamp now, std::size_t limit);
 
 } // namespace rowq::detail::sql

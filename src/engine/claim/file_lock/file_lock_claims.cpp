@@ -6,6 +6,7 @@
 #include "engine/claim/detached_claim.hpp"
 #include "engine/claim/fifo/sequences.hpp"
 #include "engine/claim/settle/settlement.hpp"
+#include "foundation/base/stable_hash.hpp"
 #include "storage/db/conflict_retry.hpp"
 #include "storage/db/database.hpp"
 #include "storage/sql/text.hpp"
@@ -410,13 +411,7 @@ std::uint64_t row_lock_number(std::string_view table, const Id& id) {
 }
 
 std::uint64_t lock_number(std::initializer_list<std::string_view> text) noexcept {
-    std::uint64_t hash = 0xcbf29ce484222325U;
-    for (const auto part : text) {
-        for (const char c : part) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3U;
-    }
-    hash = (hash ^ (hash >> 33U)) * 0xff51afd7ed558ccdU;
-    hash = (hash ^ (hash >> 33U)) * 0xc4ceb9fe1a85ec53U;
-    return (hash ^ (hash >> 33U)) & 0x7fffffffffffffffU;
+    return stable_hash(text);
 }
 
 } // namespace rowq::detail::claim

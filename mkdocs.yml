@@ -92,9 +92,11 @@ nav:
           - docs/guides/operations/runbook.md
           - docs/guides/operations/admin.md
           - docs/guides/operations/history.md
+          - docs/guides/operations/erasure.md
           - docs/guides/operations/error-groups.md
           - docs/guides/operations/dashboard.md
           - docs/guides/operations/metrics.md
+          - docs/guides/operations/autoscaling.md
           - docs/guides/operations/tracing.md
           - docs/guides/operations/retention.md
           - docs/guides/operations/bench.md

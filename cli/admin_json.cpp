@@ -174,6 +174,14 @@ json AdminJson::of(const RunRecord& run) const {
     return object;
 }
 
+json AdminJson::of(const EraseReport& report) const {
+    json object{{"erased", json::array()}, {"skipped", json::array()}, {"notes", report.notes}};
+    for (const auto& job : report.erased) object["erased"].push_back(id(job));
+    for (const auto& job : report.skipped)
+        object["skipped"].push_back({{"id", id(job.id)}, {"reason", job.reason}});
+    return object;
+}
+
 json AdminJson::of(const PushResult& pushed) const {
     return {{"id", id(pushed.id)}, {"outcome", to_string(pushed.outcome)}};
 }
@@ -184,7 +192,7 @@ json AdminJson::of(const HistorySettings& settings) {
         {"payload_bytes", settings.payload_bytes.value()},
         {"log_bytes", settings.log_bytes.value()},
         {"max_age_seconds", settings.max_age.value().count()},
-        {"max_records", settings.max_records.value()}};
+        {"max_bytes", settings.max_bytes.value()}};
     put_text(object, "queue", settings.queue);
     return object;
 }

@@ -75,6 +75,8 @@ struct RunRecord {
     std::optional<std::string> payload = {};
     std::string headers = "{}";     ///< JSON text; kept along with the payload
     bool payload_truncated = false; ///< the payload or the headers were cut or left out
+    /// Tells the job from others that have had its id. Opaque. Empty without a `created_at` column.
+    std::string incarnation = {};
 
     /// When the handler started. Empty if `run_time` is.
     [[nodiscard]] std::optional<Timestamp> started_at() const {
@@ -86,15 +88,17 @@ struct RunRecord {
 
 /// Selects records. A record must meet every condition that is set.
 struct RunFilter {
-    std::optional<Id> job = {};             ///< an integer id may be given as text
-    std::optional<std::string> queue = {};  ///< the exact queue
-    std::optional<std::string> kind = {};   ///< the exact kind; "" selects jobs without one
-    std::vector<RunOutcome> outcomes = {};  ///< any of these; default: all
-    std::optional<std::string> key = {};    ///< the exact partition key or unique key
-    std::optional<std::string> host = {};   ///< see RunRecord::host()
-    std::optional<std::string> search = {}; ///< occurs in the payload, error or log; case matters
-    std::optional<Timestamp> since = {};    ///< it ended at or after this time
-    std::optional<Timestamp> until = {};    ///< it ended before this time
+    /// The newest job that has had this id. An integer id may be given as text.
+    std::optional<Id> job = {};
+    std::optional<std::string> queue = {}; ///< the exact queue
+    std::optional<std::string> kind = {};  ///< the exact kind; "" selects jobs without one
+    std::vector<RunOutcome> outcomes = {}; ///< any of these; default: all
+    std::optional<std::string> key = {};   ///< the exact partition key or unique key
+    std::optional<std::string> host = {};  ///< see RunRecord::host()
+    /// Occurs in the payload, error or log. Ignores the case of the letters A to Z.
+    std::optional<std::string> search = {};
+    std::optional<Timestamp> since = {}; ///< it ended at or after this time
+    std::optional<Timestamp> until = {}; ///< it ended before this time
 };
 
 /// Asks for one page of the history.
@@ -116,6 +120,8 @@ struct RunPage {
     /// The time of the table's oldest record, whatever the filter. The history says nothing about
     /// earlier runs. Empty if it has no record.
     std::optional<Timestamp> oldest = {};
+    /// RunFilter::search has met records whose payloads were cut or left out, so it may have missed runs.
+    bool searched_cut_payloads = false;
 };
 
 /// Asks for sums over the runs of a period. A *run* is a record with a run time, or a crash.
@@ -154,14 +160,17 @@ struct HistorySettings {
     std::string queue = {}; ///< empty: the whole table
     /// Default: true for the standard table, unless Citus distributes it; otherwise false.
     std::optional<bool> enabled = {};
-    /// How much of each payload to keep, up to 1 MiB. 0 leaves payloads and headers out. Default: 8,192.
+    /// How much of each payload to keep, up to 1 MiB. 0 leaves payloads and headers out. Default: 8,192,
+    /// or 0 for a table with row-level security, where 0 also leaves the job's keys out.
     std::optional<std::int64_t> payload_bytes = {};
-    /// How much of the end of each run's log to keep, up to 1 MiB. 0 leaves logs out. Default: 4,096.
+    /// How much of the end of each run's log to keep, up to 1 MiB. 0 leaves logs out. Default: 4,096,
+    /// or 0 for a table with row-level security, where 0 also leaves errors out.
     std::optional<std::int64_t> log_bytes = {};
     /// Older records are deleted: 1 s to 100 years. For the whole table only. Default: 7 days.
     std::optional<std::chrono::seconds> max_age = {};
-    /// The oldest records beyond this number are deleted. For the whole table only. Default: 1,000,000.
-    std::optional<std::int64_t> max_records = {};
+    /// About how large the history may grow: 10 kB to 1,000 TB. Beyond that, the largest queues lose their
+    /// oldest records, first those of successful runs. For the whole table only. Default: 1 GB.
+    std::optional<std::int64_t> max_bytes = {};
 
     /// Compares all members.
     bool operator==(const HistorySettings&) const = default;
@@ -173,7 +182,7 @@ struct HistorySettings {
 /// @param run A record that was read with its contents.
 /// @return As Publisher::push_unique(). It is a duplicate if an unfinished job has the unique key.
 /// @throws Error `invalid_config` if the record lacks some of the payload, or the table has no
-///   payload column; otherwise as TextPublisher::push().
+///   payload column, or has a column whose value the history does not keep; otherwise as TextPublisher::push().
 ROWQ_API PushResult push_again(Broker& broker, const AnyTable& table, const RunRecord& run);
 
 } // namespace rowq

@@ -67,18 +67,35 @@ TEST_P(HistoryCli, finds_a_finished_job_and_pushes_it_again) {
     expect_text("rowq history", "rowq migrate", 1);
 }
 
+TEST_P(CommandLogs, erase_reports_each_job_and_fails_if_it_skips_one) {
+    expect_text("rowq push ada && rowq push bob && " + work("--drain --exec 'echo cc ada'"), "");
+    for (const std::string wrong : {"", "--search ''", "1 --key k"})
+        expect_text("rowq erase " + wrong, "", 2);
+    expect_text(
+        "rowq erase --search ada --dry-run", "job 1 would be erased\njob 2 would be skipped");
+    expect_text(
+        "rowq erase --search ada --json", R"("erased":[1],"notes":[],"skipped":[{"id":2,)", 1);
+    expect_text("rowq erase 1 2", "job 2 erased\n");
+    expect_text("rowq erase --search ada", "no job matches");
+}
+
 TEST_P(CommandLogs, settings_apply_to_a_queue_or_the_table) {
     for (const std::string wrong :
          {"--since soon", "--since today --until today", "--outcome fine", "--search ''",
           "--queue a settings --disable", "settings --kind a --disable", "settings --log-bytes -1",
           "settings --queue a --max-age 1d", "settings --reset --disable"})
         expect_text("rowq history " + wrong, "", 2);
-    expect_text("rowq history settings --max-age 30d | tr -s ' '", "(table) yes 8192 4096 30d");
+    expect_text(
+        "rowq history settings --max-age 30d --max-bytes 2MB | tr -s ' '",
+        "(table) yes 8192 4096 30d 2000000");
     expect_text("rowq history settings --queue default --disable --json", R"("enabled":false)");
     const auto run_one = "rowq push x && " + work("--drain --exec cat");
     expect_text(run_one + " && rowq history", "is off for queue default");
     expect_text("rowq history settings --queue default --reset && " + run_one, "");
     EXPECT_EQ(found(""), "2:succeeded ");
+    expect_text(
+        "rowq history settings --payload-bytes 0 && " + run_one + " && rowq history --search y",
+        "were cut");
 }
 
 TEST_P(CommandLogs, only_standard_error_gets_the_id_and_a_result_is_no_log) {

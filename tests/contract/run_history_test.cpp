@@ -135,7 +135,7 @@ TEST_P(RunHistory, has_each_run_of_a_job_that_is_gone_and_can_push_it_again) {
         "succeeded");
     EXPECT_EQ(newest().priority, 3);
     EXPECT_NE(newest().headers.find("\"a\""), std::string::npos);
-    session().run("ALTER TABLE rowq_jobs ADD COLUMN tenant text");
+    session().run("ALTER TABLE rowq_jobs ADD COLUMN tenant varchar(9) DEFAULT 'other'");
     EXPECT_THROW(push_again(*client, *table, newest()), Error);
 }
 
@@ -167,7 +167,20 @@ TEST_P(RunHistory, has_interruptions_expiries_and_the_actions_of_operators) {
     worker.stop();
     admin->delete_job(id);
     EXPECT_EQ(outcomes({id}), "retried moved cancelled redriven interrupted deleted");
-    EXPECT_EQ(newest().payload, "x");
+    EXPECT_EQ(admin->history({{id}}).runs.back().payload, "x");
+}
+
+TEST_P(RunHistory, takes_an_id_for_the_newest_job_that_has_had_it) {
+    const Id id = push("to ann");
+    drain([](const std::string&) { return drop(); });
+    push("to bob", {.delay = 1h});
+    session().run("UPDATE rowq_jobs SET id = " + rowq::to_string(id));
+    EXPECT_EQ(outcomes({id}), "");
+    admin->retry_now({.ids = {id}});
+    EXPECT_EQ(outcomes({id}), "retried");
+    drain([](const std::string&) {});
+    EXPECT_EQ(outcomes({id}), "retried succeeded");
+    EXPECT_EQ(outcomes({.search = "ann"}), "dropped");
 }
 
 TEST_P(RunHistory, may_be_missing) {
@@ -270,7 +283,7 @@ TEST_P(RunHistoryOfLeases, keeps_what_the_settings_of_each_queue_say) {
     EXPECT_EQ(run_in("off").queue, "private");
     const Id dead_letter = push("from the private queue", {}, "failed");
     session().run("UPDATE rowq_jobs SET attempt = 2");
-    admin->delete_job(dead_letter);
+    admin->cancel(dead_letter);
     EXPECT_EQ(newest().payload, std::nullopt);
     push("x", {}, "private");
     drain(
@@ -280,8 +293,45 @@ TEST_P(RunHistoryOfLeases, keeps_what_the_settings_of_each_queue_say) {
     admin->reset_history("off");
     EXPECT_EQ(run_in("off").queue, "off");
     EXPECT_EQ(admin->history_settings().size(), 2U);
-    EXPECT_THROW(admin->set_history({.queue = "q", .max_records = 5}), Error);
+    EXPECT_THROW(admin->set_history({.queue = "q", .max_bytes = 50'000}), Error);
     EXPECT_EQ(Admin(*client, jobs()).history_settings().at(0).enabled, false);
+}
+
+using RunHistoryOnPostgres = RunHistory;
+ROWQ_CASES(RunHistoryOnPostgres, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+// The test's user owns the table, so the policies do not restrict the worker itself.
+TEST_P(RunHistoryOnPostgres, keeps_no_contents_under_row_level_security_unless_asked_to) {
+    const auto fail = [](const std::string& payload, const Delivery& job) {
+        job.log(payload);
+        throw JobFailure(payload, dead_letter());
+    };
+    const auto next_record_has_secret = [&] {
+        session().run("DELETE FROM rowq_history");
+        push("secret", {.headers = R"({"a": "secret"})", .partition_key = "secret"});
+        EXPECT_TRUE(eventually([&] { return rows_of("rowq_history") == 1; }));
+        return rows_of(
+                   "rowq_history h WHERE payload IS NOT NULL OR CAST(h AS text) LIKE '%secret%'") >
+               0;
+    };
+    auto earlier = broker(), later = broker();
+    for (auto* worker : {&earlier, &later})
+        worker->subscribe(*table, "q", fail).poll_interval(often);
+    earlier.start();
+    EXPECT_TRUE(next_record_has_secret());
+    session().run("ALTER TABLE rowq_jobs ENABLE ROW LEVEL SECURITY");
+    EXPECT_TRUE(eventually(
+        3 * soon, [&] { return !next_record_has_secret(); }, 200ms));
+    earlier.stop();
+
+    later.start();
+    EXPECT_FALSE(next_record_has_secret());
+    admin->cancel(push("secret", {.delay = 1h}));
+    EXPECT_EQ(newest().payload, std::nullopt);
+    admin->set_history({.payload_bytes = 100});
+    EXPECT_TRUE(eventually(next_record_has_secret));
 }
 
 TEST_P(RunHistoryOfLeases, is_paged_searched_and_summed) {
@@ -325,8 +375,28 @@ TEST_P(RunHistoryOfLeases, is_searched_in_several_statements) {
     EXPECT_GT(reports, 0);
 }
 
-TEST_P(RunHistoryOfLeases, is_bounded_by_number_and_by_age) {
+TEST_P(RunHistoryOfLeases, is_searched_in_any_case_and_says_if_payloads_were_cut) {
+    admin->set_history({.queue = "short", .payload_bytes = 3});
+    push("to Ann\xC3\xA4\\");
+    drain([](const std::string&, const Delivery& job) { job.log("250 OK"); });
+    EXPECT_EQ(outcomes({.search = "aNN\xC3\xA4\\"}), "succeeded");
+    EXPECT_EQ(outcomes({.search = "ok"}), "succeeded");
+    EXPECT_EQ(outcomes({.search = "303"}), ""); // a byte of the payload, in octal
+    session().run(
+        "UPDATE rowq_history SET payload = " + of("'\\x00ff5a'", "x'00ff5a'", "x'00ff5a'"));
+    EXPECT_EQ(outcomes({.search = "z"}), "succeeded");
+
+    admin->cancel(push("to bob", {}, "short"));
+    EXPECT_TRUE(admin->history({{.search = "bob"}}).searched_cut_payloads);
+    EXPECT_FALSE(admin->history({{.queue = "q", .search = "bob"}}).searched_cut_payloads);
+}
+
+// Each record counts as 1,000 bytes. The 100 oldest are of a quiet queue, and 118 of the others are failures.
+TEST_P(RunHistoryOfLeases, is_bounded_by_age_and_by_size_at_the_cost_of_the_largest_queue) {
     add_records(6'000);
+    session().run(
+        "UPDATE rowq_history SET ended_us = ended_us + writer, log = '" + std::string(600, 'x') +
+        "', queue = CASE WHEN run_us > 5900 THEN 'quiet' ELSE 'q' END");
     const auto shrinks_to = [&](const HistorySettings& bounds, int records) {
         admin->set_history(bounds);
         auto worker = broker();
@@ -334,9 +404,29 @@ TEST_P(RunHistoryOfLeases, is_bounded_by_number_and_by_age) {
         worker.start();
         return eventually([&] { return rows_of("rowq_history") == records; });
     };
-    EXPECT_TRUE(shrinks_to({.max_records = 99}, 99));
+    EXPECT_TRUE(shrinks_to({.max_bytes = 1'000'000}, 900));
+    EXPECT_EQ(rows_of("rowq_history WHERE queue = 'q' AND outcome <> 'succeeded'"), 118);
+    EXPECT_EQ(outcomes({2}), "succeeded");
+    EXPECT_TRUE(shrinks_to({.max_bytes = 230'000}, 207));
+    EXPECT_EQ(rows_of("rowq_history WHERE queue = 'quiet'"), 100);
     EXPECT_EQ(newest().job, Id(1));
     EXPECT_TRUE(shrinks_to({.max_age = 1s}, 0));
+}
+
+TEST_P(RunHistoryOfLeases, is_dated_and_pruned_by_the_clock_of_the_database) {
+    struct NineDaysAhead : Clock {
+        [[nodiscard]] Timestamp now() const override { return Clock::now() + 9 * 24h; }
+    };
+    add_records(10);
+    session().run("UPDATE rowq_history SET ended_us = 1 WHERE job_id = '10'");
+    push("x", {.kind = "new"});
+    Broker worker(database().url(), options().clock(std::make_shared<NineDaysAhead>()));
+    worker.subscribe(*table, "q", [](const std::string&) {});
+    worker.start();
+    ASSERT_TRUE(
+        eventually([&] { return outcomes({10}).empty() && !outcomes({.kind = "new"}).empty(); }));
+    EXPECT_EQ(rows_of("rowq_history"), 10);
+    EXPECT_LT(newest().ended_at, admin->info().now + 1h);
 }
 
 }} // namespace rowq::test

@@ -441,7 +441,7 @@ TableAgent::Time TableAgent::keep_history(Time now) {
     bool has_more = false;
     attempt("prune the history", [&](const auto&) {
         try {
-            has_more = history_pruner_.prune(queue_.clock.now());
+            has_more = history_pruner_.prune();
         } catch (const Error& error) {
             if (error.code() != ErrorCode::schema)
                 throw; // the first record reports a missing table
@@ -471,6 +471,7 @@ void TableAgent::read_row_security() {
     const auto select = queue_.dialect.row_security(queue_.table);
     if (!select) return;
     const auto found = policies_.read({query::bind(*select, {})}, statement_limits_).front();
+    recorder_.set_row_security(found.rows() > 0);
     row_security_ = found.rows() == 0 ? "" : as_text(found.at(0, 0)).value_or("");
 }
 

@@ -1,5 +1,6 @@
 #include "engine/history/recorder.hpp"
 
+#include "engine/history/incarnation.hpp"
 #include "foundation/base/json_object.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "foundation/base/worker_name.hpp"
@@ -103,11 +104,22 @@ void write_rest_later(const Records& records) {
 }
 
 // With Citus, each record would make its settlement a transaction on two nodes.
-Recorder::Recorder(db::Database& database, const TableSpec& table, const sql::Catalog& catalog)
+Recorder::Recorder(
+    db::Database& database, std::shared_ptr<const Clock> clock, const TableSpec& table,
+    const sql::Catalog& catalog)
     : database_(database),
+      clock_(std::move(clock)),
       writer_(static_cast<std::int32_t>(runtime::random_number() % INT32_MAX)),
       worker_(printable(worker_name())),
-      settings_{is_standard_table(catalog) && !table.sharded()} {}
+      settings_{is_standard_table(catalog) && !table.sharded()} {
+    const auto select = sql::dialect_for(database.kind()).row_security(table);
+    settings_.has_row_security = select && query::fetch(database, *select, {}).rows() > 0;
+}
+
+void Recorder::set_row_security(bool is_enabled) {
+    const std::lock_guard lock(mutex_);
+    settings_.has_row_security = is_enabled;
+}
 
 void Recorder::configure(const sql::ControlSql& control, std::span<const HistorySettings> stored) {
     const std::lock_guard lock(mutex_);
@@ -132,6 +144,7 @@ std::shared_ptr<Record> Recorder::begin(
     if (!may_have_records_) return nullptr;
     std::unique_lock lock(mutex_);
     const auto kept = settings_.of(job.queue);
+    const bool has_row_security = settings_.has_row_security;
     lock.unlock();
     if (kept.enabled != true) return nullptr;
     auto record = std::make_shared<Record>(Record{
@@ -140,7 +153,10 @@ std::shared_ptr<Record> Recorder::begin(
         LogTail(static_cast<std::size_t>(kept.log_bytes.value()))});
     auto& run = record->run;
     run.worker = worker_;
+    run.incarnation = stored_incarnation(job.incarnation);
+    record->omits_errors = has_row_security && kept.log_bytes == 0;
     for (auto* key : {&run.partition_key, &run.unique_key}) {
+        if (has_row_security && kept.payload_bytes == 0) key->reset();
         if (!*key || ((*key)->size() <= max_key_bytes && is_text_id(**key))) continue;
         *key = printable(shortened(**key, max_key_bytes));
         run.payload_truncated = true;
@@ -152,7 +168,8 @@ std::shared_ptr<Record> Recorder::begin(
 }
 
 // If the clock was set back by more than a second, the records follow it.
-void Recorder::finish(Record& record, RunOutcome outcome, Timestamp now) {
+void Recorder::finish(Record& record, RunOutcome outcome) {
+    const auto now = clock_->now();
     record.run.outcome = outcome;
     record.run.log = record.log.text();
     const std::lock_guard lock(mutex_);
@@ -177,17 +194,21 @@ Records Recorder::records_of(
     }
     if (!most_bytes) return {};
 
-    const auto select = sql::select_recorded_jobs(t, ids, *most_bytes + 1);
+    // Whoever deletes a job does not expect a new copy of it.
+    const bool keeps_contents = outcome != RunOutcome::deleted;
+    const auto select = sql::select_recorded_jobs(t, ids, keeps_contents ? *most_bytes + 1 : 0);
     auto rows = query::run_in(in)(query::bind(select, inputs));
     Records records;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         auto job = query::read_claimed(select, rows, i).content;
         static_cast<void>(lifecycle::Marker::take_from(job.headers));
         // A job that has failed may be a dead letter from a queue whose payloads are left out.
-        const auto record = begin(t.table, job, job.attempt == 1 ? INT64_MAX : least_bytes);
+        const auto max_bytes = job.attempt == 1 ? INT64_MAX : least_bytes;
+        if (!keeps_contents) job.partition_key = job.unique_key = std::nullopt;
+        const auto record = begin(t.table, job, keeps_contents ? max_bytes : 0);
         if (!record) continue;
         if (event == lifecycle::Event::move) record->run.error = inputs.destination;
-        finish(*records.emplace_back(record), *outcome, inputs.now);
+        finish(*records.emplace_back(record), *outcome);
     }
     return records;
 }

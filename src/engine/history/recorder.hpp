@@ -12,6 +12,8 @@
 #include "storage/query/bind.hpp"
 #include "storage/sql/control/history.hpp"
 
+#include <rowq/clock.hpp>
+
 #include <deque>
 #include <mutex>
 
@@ -24,7 +26,8 @@ struct Record {
     Recorder* recorder;
     RunRecord run;
     LogTail log;
-    bool was_sent = false; // in the latest try of its transaction, and without an error
+    bool was_sent = false;     // in the latest try of its transaction, and without an error
+    bool omits_errors = false; // even the first words of one may quote the job
 };
 using Records = std::vector<std::shared_ptr<Record>>;
 
@@ -57,11 +60,15 @@ private:
 // Records nothing before the first configure(). Thread safe.
 class Recorder {
 public:
-    Recorder(db::Database& database, const TableSpec& table, const sql::Catalog& catalog);
+    // `clock` must tell the database's time, by which records expire.
+    Recorder(
+        db::Database& database, std::shared_ptr<const Clock> clock, const TableSpec& table,
+        const sql::Catalog& catalog);
 
     // `control` has located the control tables. Settings stay in effect while their rows are missing, as during
     // the restore of a dump.
     void configure(const sql::ControlSql& control, std::span<const HistorySettings> stored);
+    void set_row_security(bool is_enabled); // if it changes after the constructor has read it
     [[nodiscard]] Settings settings() const;
     [[nodiscard]] const sql::HistorySql& statements() const {
         return *statements_;
@@ -72,7 +79,7 @@ public:
     [[nodiscard]] std::shared_ptr<Record> begin(
         const TableSpec& table, const Content& job, std::int64_t max_payload_bytes = INT64_MAX);
     // Gives the record its outcome, its log and a time that no other record of this object has.
-    void finish(Record& record, RunOutcome outcome, Timestamp now);
+    void finish(Record& record, RunOutcome outcome);
     // The finished records for an event that happens to unclaimed jobs. The transaction has locked their rows,
     // and not yet changed them.
     [[nodiscard]] Records records_of(
@@ -94,6 +101,7 @@ private:
     friend class Writes;
 
     db::Database& database_;
+    const std::shared_ptr<const Clock> clock_;
     const std::int64_t writer_;
     const std::string worker_;
     std::atomic<bool> may_have_records_ = false;

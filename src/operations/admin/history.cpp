@@ -1,7 +1,10 @@
 #include "operations/admin/history.hpp"
 
+#include "engine/control/transitions.hpp"
+#include "foundation/base/json_object.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "operations/admin/job_tables.hpp"
+#include "operations/admin/workflows.hpp"
 
 #include <rowq/text_publisher.hpp>
 
@@ -21,8 +24,8 @@ control::SharedState history_tables(const Target& target) {
 
 std::shared_ptr<history::Recorder> configured_recorder(const Target& target) {
     auto shared = history_tables(target);
-    auto recorder =
-        std::make_shared<history::Recorder>(target.database, target.table, target.catalog);
+    auto recorder = std::make_shared<history::Recorder>(
+        target.database, clock_at(target), target.table, target.catalog);
     recorder->configure(shared.schema().statements(), shared.directives().history);
     return recorder;
 }
@@ -48,6 +51,7 @@ public:
         }
         if (filter_.job) filter_.job = canonical_id(target, *filter_.job).value_or(*filter_.job);
         ranges_ = sql::ranges_for(filter_);
+        if (filter_.job) ranges_.front().incarnation = newest_incarnation(*filter_.job);
     }
 
     // Takes several statements, so that a search reports progress and none runs into its timeout.
@@ -60,6 +64,10 @@ public:
         for (auto rows = std::min(query.limit + spare_rows, max_rows);;
              rows = std::min(2 * rows, max_rows)) {
             auto records = newest(rows, query.with_contents, cursor);
+            if (filter_.search && !page.searched_cut_payloads)
+                page.searched_cut_payloads = has_cut_payloads(
+                    records.size() < rows ? ranges_.front().first : records.back().run.ended_at,
+                    cursor.time);
             for (auto& [run, writer, is_checkpoint] : records) {
                 if (!is_checkpoint && page.runs.size() == query.limit)
                     return continued_at(std::move(page), cursor);
@@ -114,12 +122,34 @@ private:
 
     [[nodiscard]] db::Result read(const sql::Statement& statement) const {
         return std::move(
-            read_unless_locked(target_.database, std::array{query::bind(statement, {})}).front());
+            read_unless_locked(
+                target_.database, std::array{query::bind(statement, {.now = target_.now})})
+                .front());
+    }
+
+    // The newest job with an id is the one in the table, or else that of the newest record.
+    [[nodiscard]] std::string newest_incarnation(const Id& job) const {
+        const auto last =
+            sql::HistorySql::read(read(sql_.select(sql::records_of_job(job), {}, 1, false)));
+        if (last.empty() || last.front().run.incarnation.empty() || !canonical_id(target_, job))
+            return {};
+        const auto t = target_.table_sql();
+        const auto rows =
+            control::read_stored_jobs(t, read(sql::select_listed_jobs({t}, {&job, 1})));
+        return rows.empty() ? last.front().run.incarnation : rows.front().incarnation;
     }
 
     [[nodiscard]] std::optional<Timestamp> time_of(
         const sql::HistoryRange& range, From end, std::int64_t skipped) const {
         return sql::HistorySql::read_time(read(sql_.select_time(range, end, skipped)));
+    }
+
+    [[nodiscard]] bool has_cut_payloads(Timestamp first, Timestamp last) const {
+        return std::ranges::any_of(ranges_, [&](sql::HistoryRange range) {
+            range.first = first;
+            range.last = last;
+            return read(sql_.select_if_any_is_cut(range, filter_)).rows() > 0;
+        });
     }
 
     [[nodiscard]] std::vector<sql::StoredRun> newest(
@@ -144,6 +174,24 @@ private:
     RunFilter filter_;
     std::vector<sql::HistoryRange> ranges_;
 };
+
+// Whether a copy of the job gets the right value in this column. A default is no substitute for the old value:
+// that of a tenant's column, for example, may depend on who inserts the row.
+bool is_reproduced(const sql::CatalogColumn& column, const TableSpec& table, const RunRecord& run) {
+    if (column.computed) return true;
+    const auto* described = table.find_named(column.name);
+    if (described == nullptr) return false;
+    switch (described->role) {
+    case Role::data: return false;
+    case Role::header_column:
+        return std::ranges::any_of(
+            split_json_object(run.headers).value_or(JsonMembers()),
+            [&](const auto& header) { return header.name == column.name; });
+    case Role::partition_key:
+        return run.partition_key || column.default_value.value_or("NULL") == "NULL";
+    default: return true;
+    }
+}
 
 } // namespace
 
@@ -187,7 +235,8 @@ std::shared_ptr<history::Recorder> recorder_for(const Target& target) try {
     return configured_recorder(target);
 } catch (const Error& error) {
     if (!control::is_unavailable(error)) throw;
-    return std::make_shared<history::Recorder>(target.database, target.table, target.catalog);
+    return std::make_shared<history::Recorder>(
+        target.database, clock_at(target), target.table, target.catalog);
 }
 
 } // namespace rowq::detail::admin
@@ -206,13 +255,11 @@ PushResult push_again(Broker& broker, const AnyTable& table, const RunRecord& ru
             "history's payload limit for later jobs");
     const auto target = detail::admin::Source(broker, described, {}).open();
     for (const auto& column : target.catalog.columns) {
-        if (column.computed || column.default_value.value_or("NULL") != "NULL" ||
-            target.table.find_named(column.name) != nullptr)
-            continue;
+        if (detail::admin::is_reproduced(column, target.table, run)) continue;
         detail::admin::reject_history_call(
             described,
             fmt::format(
-                "the history does not keep the column {}, so the new job would lack its value: push the job yourself",
+                "the history does not keep the column {}, so the new job might get another value: push the job yourself",
                 column.name));
     }
     PushOptions options{.priority = run.priority, .partition_key = run.partition_key};

@@ -66,6 +66,7 @@ struct JobView {
 
 // "SELECT .. FROM ..", for control::read_stored_jobs(). `from`: a dead-letter table to read instead.
 [[nodiscard]] Sql select_stored_jobs(const JobView& view, std::string_view from = {});
+[[nodiscard]] Statement select_listed_jobs(const JobView& view, std::span<const Id> ids);
 // Selects those of the jobs whose transitions may have effects: they have a marker or a wait mark.
 [[nodiscard]] Statement select_marked_jobs(const JobView& view, std::span<const Id> ids);
 
@@ -78,6 +79,9 @@ struct JobView {
 // The condition that a job meets the filter and the table's `where`. Empty if all jobs do.
 // The caller must still compare the fingerprint; see admin::ids_with_fingerprint().
 [[nodiscard]] Sql matches_filter(const JobView& view, const JobFilter& filter);
+
+// The condition that the query selects a job. The table must have a column that it can compare.
+[[nodiscard]] Sql matches_erasure(const TableSql& t, const EraseQuery& query);
 
 // The condition that a job has one of these ids, which must be in the form of canonical_id().
 [[nodiscard]] Sql id_among(const TableSql& t, std::span<const Id> ids);

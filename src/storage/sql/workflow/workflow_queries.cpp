@@ -68,6 +68,10 @@ Statement select_signals_of(const WorkflowSql& w, const std::string& job, std::s
         limit);
 }
 
+Statement select_all_signals(const WorkflowSql& w) {
+    return w.table().statement(w.promises_where("scope > 'signal:' AND scope < 'signal;'"));
+}
+
 Statement select_waits_of(const WorkflowSql& w, const std::string& job, std::size_t limit) {
     return first_rows_of(
         w, w.waits_where("job_id = " + Sql::value(job)) + " ORDER BY ticket + 0 DESC, ordinal",
@@ -84,6 +88,13 @@ Statement select_active_waits(const WorkflowSql& w, bool newest_first, std::size
         w.waits_where(w.table_key() + " AND ticket > 0") + " ORDER BY ticket" +
             (newest_first ? " DESC" : ""),
         limit);
+}
+
+Statement select_timed_out_waits(const WorkflowSql& w, Timestamp now, std::size_t limit) {
+    const Sql condition = conjunction(
+        {w.table_key(), "check_us <= " + time_value(now), "until_us <= " + time_value(now),
+         "ticket + 0 > 0"});
+    return first_rows_of(w, w.waits_where(condition) + " ORDER BY check_us", limit);
 }
 
 Statement select_running_attempts(const WorkflowSql& w, std::span<const Id> jobs) {

@@ -33,4 +33,10 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_running_attempts(const WorkflowSql& w, std::span<const Id> jobs);
 [[nodiscard]] Statement select_jobs_to_cancel(const WorkflowSql& w);
 
+// Selects the unread signals of all jobs, without their values.
+[[nodiscard]] Statement select_all_signals(const WorkflowSql& w);
+// Selects the active waits whose sleep or timeout has ended, oldest first.
+[[nodiscard]] Statement select_timed_out_waits(
+    const WorkflowSql& w, Timestamp now, std::size_t limit);
+
 } // namespace rowq::detail::sql

@@ -344,7 +344,7 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
         [command](const std::string& text) {
             command->workflow.expires = parse_duration("--expires", text);
         },
-        "The job expires unless it starts within this time from now: 10m");
+        "Start no run of the job, not even a retry, after this time from now: 10m");
     push->add_option(
             "--header", command->headers,
             "NAME=VALUE, may be repeated; workers get them as JSON in ROWQ_HEADERS")

@@ -238,7 +238,7 @@ void add_scheduled_job_options(CLI::App& app, ScheduleCommand& command) {
         [&schedule](const std::string& text) {
             schedule.expires = parse_duration("--expires", text);
         },
-        "A job expires unless it starts within this time after its scheduled time: 10m");
+        "Start no run of a job later than this after its scheduled time: 10m");
     app.add_option_function<std::string>(
            "--missed",
            [&schedule](const std::string& name) {

@@ -32,7 +32,7 @@ enum class RunOutcome : std::uint8_t {
     interrupted, ///< it was released without an outcome, as in a shutdown
     snoozed,     ///< its handler returned snooze()
     suspended,   ///< it began to wait for other jobs, an event or the end of a sleep
-    expired,     ///< it did not start by its deadline
+    expired,     ///< it missed its deadline
     cancelled,   ///< by an operator, as are those below
     deleted,     ///< see Admin::delete_job()
     redriven,    ///< see Admin::redrive()

@@ -31,7 +31,7 @@ enum class JobState : std::uint8_t {
     dead,    ///< failed for good; a redrive revives it
     /// Ended by an operator. Needs a dead state, and an `errors` or `last_error` column.
     cancelled,
-    expired, ///< did not start by its deadline; needs the same columns as `cancelled`
+    expired, ///< missed its deadline; needs the same columns as `cancelled`
     other,   ///< has a status that the table description does not name
 };
 
@@ -151,7 +151,7 @@ struct QueueStats {
     Count done = {};                          ///< finished jobs, if the table keeps them
     Count dead = {};                          ///< jobs that have failed for good
     Count cancelled = {};                     ///< jobs that an operator has cancelled
-    Count expired = {};                       ///< jobs that did not start by their deadline
+    Count expired = {};                       ///< jobs that missed their deadline
     std::optional<Timestamp> oldest_due = {}; ///< since when the oldest due job has been due
     bool paused = false;                      ///< the queue or its whole table is paused
     /// The concurrent handlers that live processes provide. Empty without control tables.

@@ -58,7 +58,7 @@ struct Event {
         /// `count` jobs were added to the queue that `subscription` names. In the application's
         /// transaction, this is reported before the commit.
         pushed,
-        expired, ///< job `job_id` has ended, because it did not start by its deadline
+        expired, ///< job `job_id` has ended, because it missed its deadline
     };
 
     Kind kind = Kind::opened;           ///< what happened

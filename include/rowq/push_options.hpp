@@ -63,9 +63,9 @@ struct PushOptions {
     bool run_anyway = false;
     /// Adds the job to this job group, which is created if necessary. Default: none.
     std::optional<std::string> job_group = {};
-    /// The job expires unless it starts within this time from the push, by the broker's clock. It then
-    /// never runs, and ends as JobState::expired. Once it has started, its retries and waits may take
-    /// any time. From 1 ms to 100 years, and longer than the delay. Default: never.
+    /// No run of the job starts later than this after the push, by the database's clock, unless the job
+    /// has stored a step or a wait. The job ends as JobState::expired instead. A running handler
+    /// continues. From 1 ms to 100 years, and longer than the delay. Default: never.
     std::optional<std::chrono::milliseconds> expires = {};
 };
 

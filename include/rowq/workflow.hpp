@@ -42,7 +42,7 @@ enum class ResultState : std::uint8_t {
     dead,      ///< it has failed for good; a redrive makes it pending again
     cancelled, ///< an operator has cancelled it; a redrive makes it pending again
     deleted,   ///< its row has left the table without an outcome
-    expired,   ///< it did not start by its deadline; a redrive makes it pending again
+    expired,   ///< it missed its deadline; a redrive makes it pending again
 };
 
 /// Returns the enumerator's name, such as "done".

@@ -64,7 +64,7 @@ void OutcomeNotices::on(const Event& event) noexcept {
         notice.outcome = *outcome;
     else if (outcome == "succeeded")
         return;
-    if (outcome == "expired") notice.error = "the job did not start by its deadline";
+    if (outcome == "expired") notice.error = "the job missed its deadline";
     notice.id = *event.job_id;
     notice.attempt = event.attempt;
     notice.kind = watched->second.task;

@@ -23,7 +23,7 @@ class PushOptions(TypedDict, total=False):
     - `queue`: default "default".
     - `priority`: lower values run first. Default: 0.
     - `delay`, `due_at`: when the job is due, as a duration or an aware datetime. Default: now.
-    - `expires`: the job never runs unless it starts within this time. Default: no deadline.
+    - `expires`: no run starts after this time, not even a retry. Default: no deadline.
     - `partition_key`: its tenant or entity, for order, fairness and limits.
     - `headers`: JSON values that the task finds in `Delivery.headers`.
     - `unique_key`: up to 255 bytes. A queue has one unfinished job per key, whatever its kind.

@@ -1028,10 +1028,10 @@ TEST_P(WorkflowSafeguards, a_callback_does_not_fail_for_a_member_that_plain_sql_
 
 // Deadlines
 
-TEST_P(WorkflowSafeguards, a_pass_expires_no_job_that_has_started_or_lost_its_deadline_meanwhile) {
+TEST_P(WorkflowSafeguards, a_pass_expires_no_job_that_has_lost_its_deadline_meanwhile) {
     const auto ids = push_numbers(4, {.expires = 1h});
     auto direct = store();
-    const auto start = [&] { direct.write({direct.start_record("1", "")}); };
+    const auto start = [&] { direct.write({direct.lift_deadline("1", "")}); };
     EXPECT_FALSE(resolve(ids[0], {"rowq_waits", 2, start}));
     resolve(ids[0]);
     EXPECT_EQ(take_wakeups(), 0U);
@@ -1040,7 +1040,7 @@ TEST_P(WorkflowSafeguards, a_pass_expires_no_job_that_has_started_or_lost_its_de
         after_the_plan("UPDATE jobs SET locked_until = '2100-01-01 00:00:00' WHERE id = 4")));
     EXPECT_FALSE(resolve(ids[1], after_the_plan("UPDATE jobs SET headers = '{}' WHERE id = 2")));
     EXPECT_FALSE(resolve(ids[2], {}, WakePass::Actor::client));
-    direct.write({direct.start_record("3", "an earlier job")});
+    direct.write({direct.lift_deadline("3", "an earlier job")});
     EXPECT_TRUE(resolve(ids[2]));
 }
 
@@ -1048,19 +1048,10 @@ TEST_P(WorkflowClaimSafeguards, a_pass_comes_back_for_an_overdue_job_that_a_work
     use(open_standard_table(*console, "jobs").value()); // with the lock key that workers use
     const auto id = push("x", {.expires = 1h});
     auto job = take();
-    ASSERT_TRUE(eventually([&] { return promises("steps:1") == 1; }));
-    session().run("DELETE FROM rowq_promises WHERE scope = 'steps:1'"); // as if only prefetched
     EXPECT_FALSE(resolve(id));
     EXPECT_EQ(take_wakeups(), 1U);
     job.settle(snooze(1h));
-    EXPECT_EQ(promises("steps:1"), 1) << "the settlement stores the start too";
-}
-
-TEST_P(WorkflowSafeguards, a_start_is_stored_before_the_handler_can_crash) {
-    push("x", {.expires = 1h});
-    work([&](Text) { ++runs, gate.wait(); });
-    ASSERT_TRUE(eventually([&] { return runs == 1; }));
-    EXPECT_EQ(promises("steps:1"), 1);
+    EXPECT_TRUE(resolve(id));
 }
 
 TEST_P(
@@ -1085,11 +1076,11 @@ TEST_P(WorkflowSafeguards, a_deadline_does_not_follow_its_job_into_another_table
     EXPECT_EQ(rows("moved"), 0);
 }
 
-TEST_P(WorkflowSafeguards, the_start_of_an_earlier_job_with_the_id_lifts_no_deadline) {
+TEST_P(WorkflowSafeguards, the_redrive_of_an_earlier_job_with_the_id_lifts_no_deadline) {
     const auto id = push("x", {.expires = 1ms});
     take_wakeups(); // so that only the claiming worker can notice the deadline
     auto direct = store();
-    direct.write({direct.start_record("1", "an earlier job")});
+    direct.write({direct.lift_deadline("1", "an earlier job")});
     ASSERT_TRUE(
         eventually([&] { return admin().explain(id).reasons.at(0).code == "past_deadline"; }));
     work_on_graphs();

@@ -628,21 +628,6 @@ TEST_P(Expiry, ends_a_job_that_no_worker_claims) {
     expect_error(ErrorCode::invalid_config, "1 ms", [&] { return push("x", {.expires = 0s}); });
 }
 
-TEST_P(Expiry, spares_a_job_that_has_started_but_not_one_that_was_only_claimed) {
-    const auto started =
-        publisher->push_many({"fails", "snoozes"}, {.keep_result = 1h, .expires = 1h});
-    work([](Text job) { return job == "fails" ? retry_after(1h) : snooze(1h); });
-    ASSERT_TRUE(eventually_reported(Event::Kind::settled, 2));
-    workers.reset();
-    const auto prefetched = push("its worker has crashed", {.expires = 1h});
-    session().run("UPDATE jobs SET attempt = 2 WHERE id = " + rowq::to_string(prefetched));
-    pass_deadlines();
-    admin().retry_now({.ids = started});
-    work_on_graphs();
-    for (const auto& result : results_of(started)) EXPECT_EQ(result.state, done);
-    EXPECT_EQ(client->result(prefetched, soon).state, expired);
-}
-
 TEST_P(Expiry, applies_to_a_job_that_a_receiver_has_only_prefetched) {
     const auto id = push("x", {.expires = 1h});
     Receiver<std::string> receiver(workers.emplace(broker()), table, "q");
@@ -679,9 +664,7 @@ TEST_P(Expiry, of_a_kind_counts_from_the_due_time) {
     const auto long_ago = Clock().now() - 2h;
     const auto late = push("", {.kind = "code", .due_at = long_ago});
     const std::vector others{
-        push("", {.kind = "code"}), push("", {.kind = "invoice", .due_at = long_ago}),
-        push("retried", {.kind = "code", .due_at = long_ago})};
-    session().run("UPDATE jobs SET attempt = 2 WHERE payload = 'retried'");
+        push("", {.kind = "code"}), push("", {.kind = "invoice", .due_at = long_ago})};
     Kinds kinds;
     kinds.add("code", [](Text) {}).expires(1h);
     kinds.add("invoice", [](Text) {});

@@ -69,7 +69,7 @@ stateDiagram-v2
 
 - A job that would be `due` is `deferred` while another job has its [unique key](../guides/unique-jobs.md).
 - `failed_by_dependency` is shown as `dead`. Such a job is revived when its [parent](../guides/dependencies.md) is.
-- A job [expires](../guides/expiry.md) only if it has never started.
+- A job [expires](../guides/expiry.md) only between its runs, and only if it has stored no step or wait.
 - A job that was cancelled or expired during a wait returns to `waiting` when it is redriven.
 - A table that keeps no finished jobs deletes a job that is `done`.
 

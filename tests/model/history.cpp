@@ -128,13 +128,12 @@ private:
     }
 
     void check_result(const Job& job) {
-        const auto runs = count_runs(job, [](const Run&) { return true; });
         const auto chose_ack = count_runs(job, [](const Run& run) { return run.outcome == "ack"; });
         const auto acked = count_runs(job, [](const Run& run) { return run.settled_as == "ack"; });
         const auto state = job.stored_result.value();
         if (state == ResultState::pending ||
             (state == ResultState::done ? chose_ack == 0 : acked > 0) ||
-            (state == ResultState::expired && (!job.expires || runs > 0)))
+            (state == ResultState::expired && !job.expires))
             report("job {} has the result {}", job.number, rowq::to_string(state));
     }
 

@@ -107,8 +107,7 @@ std::string describe_event(const Event& event) {
         return event.outcome == drop()
                    ? fmt::format("{} was dropped on attempt {}", job, event.attempt)
                    : describe_routine_event(event);
-    case Event::Kind::expired:
-        return job + " has expired, because it did not start by its deadline";
+    case Event::Kind::expired: return job + " has expired, because it missed its deadline";
     case Event::Kind::error:
         return fmt::format(
             "error: {}{}",

@@ -249,8 +249,7 @@ claim::FinishedJob Completer::prepare(
         settlement.change = {termination, &termination->change};
         settlement.effects = termination->effects;
     }
-    if (auto* attachment = job.attachment())
-        attachment->add_effects(decision, job.ran(), settlement.effects);
+    if (auto* attachment = job.attachment()) attachment->add_effects(decision, settlement.effects);
     if (job.record) settlement.record = finish_record(job, queue_.clock);
     return {std::move(held), std::move(settlement), job.shared_from_this()};
 }

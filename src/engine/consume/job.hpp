@@ -79,14 +79,10 @@ public:
     virtual void close(bool has_succeeded) noexcept = 0;
     // Lets the open step or wait call `action` when it ends. Returns false if there is none.
     [[nodiscard]] virtual bool after_open_call(std::function<void()> action) = 0;
-    // Whether the job must not start, because it never has and its deadline has passed.
+    // Whether the job must not start, because its deadline has passed.
     [[nodiscard]] virtual bool is_overdue() const = 0;
-    // Called last before the handler. Sends no statement for a receiver. If it throws Error, the job is
-    // released.
-    virtual void start() = 0;
     // These two are called for the settlement, on any thread, and must not block.
-    virtual void add_effects(
-        const Decision& decision, bool has_run, claim::Effects& effects) noexcept = 0;
+    virtual void add_effects(const Decision& decision, claim::Effects& effects) noexcept = 0;
     virtual void committed(const Decision& decision) noexcept = 0;
 };
 

@@ -115,7 +115,6 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     if (auto* attachment = job.attachment()) try {
             attachment->prepare();
             if (was_halted(job)) return after_halt(job);
-            if (attachment->is_overdue()) return supervisor_.expiry(job);
         } catch (const Error& error) {
             return after_attachment_error(job, error);
         }
@@ -170,13 +169,9 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
                       "so the job was postponed without being run");
     }
     if (attempt > job.attempt()) job.override_attempt(attempt);
-    if (auto* attachment = job.attachment()) try {
-            attachment->start();
-            if (attachment->is_overdue())
-                return supervisor_.expiry(job); // start() may have blocked
-        } catch (const Error& error) {
-            return after_attachment_error(job, error);
-        }
+    // This comes last, because the steps above may block, or find the outcome of an earlier run.
+    if (job.attachment() != nullptr && job.attachment()->is_overdue())
+        return supervisor_.expiry(job);
     return std::nullopt;
 }
 

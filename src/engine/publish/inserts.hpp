@@ -75,6 +75,11 @@ public:
         std::size_t index; // within the push
         Id id;
     };
+    // An existing job that a unique push keeps in place of its own.
+    struct Duplicate {
+        Id id;
+        bool row_keeps_result; // false also if only a deduplication window has named the job
+    };
     using Read = std::function<db::Result(const std::string& statement)>; // to inspect the schema
     // Called before each push, and may change its settings. Returns null if it has nothing to write.
     using Source =
@@ -86,7 +91,7 @@ public:
     [[nodiscard]] virtual claim::Effects effects_for(
         db::Transaction& in, std::span<const Job> jobs) = 0;
     // Throws Error if a unique push must not keep these existing jobs in place of its own.
-    virtual void check_duplicates(db::Transaction& in, std::span<const Id> kept) = 0;
+    virtual void check_duplicates(db::Transaction& in, std::span<const Duplicate> kept) = 0;
     // Not called if the application commits the transaction itself.
     virtual void committed() noexcept = 0;
 };

@@ -40,6 +40,7 @@ private:
         std::size_t index;         // of the job that represents the key
         std::optional<Id> id = {}; // set once the key is dealt with
         PushOutcome outcome = PushOutcome::inserted;
+        bool row_keeps_result = false; // see PushEffects::Duplicate
     };
     using Jobs = ExistingJobs::Jobs;
 
@@ -192,10 +193,10 @@ claim::Effects UniquePush::effects(db::Transaction& in) const {
     auto all = effects_on_existing_;
     if (transaction_.effects == nullptr) return all;
     std::vector<PushEffects::Job> inserted;
-    std::vector<Id> kept;
+    std::vector<PushEffects::Duplicate> kept;
     for (const auto& [key, entry] : entries_) {
         if (entry.outcome == PushOutcome::duplicate)
-            kept.push_back(entry.id.value());
+            kept.push_back({entry.id.value(), entry.row_keeps_result});
         else
             inserted.push_back({entry.index, entry.id.value()});
     }
@@ -269,6 +270,7 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
                 changed[lifecycle::Event::absorb].push_back(
                     {kept->id, lifecycle::State::deferred, queue_, kept->marker});
             entry.id = kept->id;
+            entry.row_keeps_result = kept->marker.keep_result.has_value();
             entry.outcome = PushOutcome::duplicate;
             continue;
         }

@@ -79,7 +79,7 @@ void add_event_effects(
     if (wanted.rechecks_waits && (job.has_wait_mark || transition->to == lifecycle::State::waiting))
         recheck_job(store, key, effects);
     if (wanted.lifts_deadline && job.marker.expires_at)
-        effects.push_back(store.start_record(key, job.incarnation));
+        effects.push_back(store.lift_deadline(key, job.incarnation));
 }
 
 control::TransitionEffects transition_effects(std::shared_ptr<Store> store) {

@@ -88,15 +88,23 @@ public:
         return effects;
     }
 
-    // The job group would not wait for an existing job that is not its member.
-    void check_duplicates(db::Transaction& in, std::span<const Id> kept) override {
+    // The caller expects the result or the membership that it has asked for, so the existing job must have it.
+    void check_duplicates(db::Transaction& in, std::span<const Duplicate> kept) override {
+        if (!plans_.front().marker.keep_result) return;
         const auto& group = plans_.front().marker.job_group;
-        if (group.empty()) return;
         Names owners;
-        for (const auto& id : kept) owners.push_back(owner::of(owner::job, store_->key_of(id)));
+        for (const auto& job : kept) {
+            if (!job.row_keeps_result || !group.empty())
+                owners.push_back(owner::of(owner::job, store_->key_of(job.id)));
+        }
         auto known = hold(in, owners);
         for (const auto& one : owners) {
-            if (known[one].job_group != group)
+            if (group.empty() && !known.contains(one))
+                store_->reject(fmt::format(
+                    "the push asks for a result, but is a duplicate of job {}, for which none is kept: "
+                    "give all pushes of this unique key a keep_result (--result) that is at least as long as their window",
+                    owner::subject(one)));
+            if (!group.empty() && known[one].job_group != group)
                 store_->reject(fmt::format(
                     "job {} has this unique key but is not a member of the job group \"{}\", which would "
                     "not wait for it: put the job group's name into the key",

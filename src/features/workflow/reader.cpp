@@ -61,13 +61,13 @@ Reader::WaitingJobs Reader::waits_and_jobs(const Names& keys) {
     return found;
 }
 
-std::set<std::string> Reader::started(const StoredJobs& jobs) {
+std::set<std::string> Reader::with_lifted_deadline(const StoredJobs& jobs) {
     Names owners;
     for (const auto& job : jobs) owners.push_back(owner::of(owner::steps, job.first));
     std::set<std::string> found;
     for (const auto& step : stored(owners, false)) {
         const auto job = jobs.find(owner::subject(step.owner));
-        if (job != jobs.end() && RecordKey::may_belong_to(step.name, job->second.incarnation))
+        if (job != jobs.end() && RecordKey::lifts_deadline(step.name, job->second.incarnation))
             found.insert(job->first);
     }
     return found;

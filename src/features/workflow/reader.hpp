@@ -26,7 +26,7 @@ public:
     };
     [[nodiscard]] WaitingJobs waits_and_jobs(const Names& keys);
     // Returns those of the jobs whose deadline no longer applies.
-    [[nodiscard]] std::set<std::string> started(const StoredJobs& jobs);
+    [[nodiscard]] std::set<std::string> with_lifted_deadline(const StoredJobs& jobs);
 
     // Returns those that exist. Not for steps.
     [[nodiscard]] Promises promises(const Names& owners, bool with_values = false);

@@ -37,9 +37,15 @@ bool RecordKey::may_belong_to(std::string_view text, std::string_view incarnatio
            (key->incarnation == incarnation || key->incarnation.empty() || incarnation.empty());
 }
 
+bool RecordKey::lifts_deadline(std::string_view text, std::string_view incarnation) {
+    const auto key = parse(text);
+    return key && (key->type == Type::entry || key->type == Type::no_deadline) &&
+           may_belong_to(text, incarnation);
+}
+
 bool RecordKey::is_step_of_0_11() const noexcept {
-    return type != Type::entry && type != Type::parents && type != Type::start &&
-           type != Type::progress;
+    return type != Type::entry && type != Type::parents && type != Type::no_deadline &&
+           type != Type::first_due && type != Type::progress;
 }
 
 std::string CallName::label() const {

@@ -11,10 +11,12 @@ namespace rowq::detail::workflow {
 // entries for the same place.
 struct RecordKey {
     enum class Type : char {
-        entry = 'j',   // of the journal, or a member of one
-        signal = 'm',  // one that is unread; see signals.hpp
-        parents = 'f', // its value has the parents that had failed when the job first asked
-        start = 'b',   // the job has started or was redriven, so its deadline no longer applies
+        entry = 'j',       // of the journal, or a member of one
+        signal = 'm',      // one that is unread; see signals.hpp
+        parents = 'f',     // its value has the parents that had failed when the job first asked
+        no_deadline = 'b', // the job's deadline was cleared, as by a redrive
+        first_due =
+            'd', // `until` is when the first attempt was due; a worker's `expires` counts from it
         progress =
             'p', // its value is the latest attempt, other than the first, that has finished a step
     };
@@ -28,6 +30,8 @@ struct RecordKey {
     [[nodiscard]] static std::optional<RecordKey> parse(std::string_view text);
     // A description without created_at cannot tell incarnations apart, so an empty one matches any.
     [[nodiscard]] static bool may_belong_to(std::string_view text, std::string_view incarnation);
+    // A job with steps may be half done, and abandoning it could do more harm than finishing it late.
+    [[nodiscard]] static bool lifts_deadline(std::string_view text, std::string_view incarnation);
     // rowq 0.11 has stored steps by name, under other types. They do not tell their order.
     [[nodiscard]] bool is_step_of_0_11() const noexcept;
 };

@@ -103,13 +103,14 @@ void Recorder::load() {
     constexpr std::int64_t max_version = INT64_MAX - INT32_MAX; // rows are untrusted
     std::vector<Record> records;
     for (auto& row : found) {
-        had_records_ |= RecordKey::may_belong_to(row.name, incarnation_);
+        was_deadline_lifted_ |= RecordKey::lifts_deadline(row.name, incarnation_);
         auto record = Record::decode(std::move(row));
         if (!record || record->key.incarnation != incarnation_) continue;
         last_version_ = std::max(last_version_, std::min(record->version, max_version));
         has_steps_of_0_11_ |= record->key.is_step_of_0_11();
         if (record->key.type == RecordKey::Type::progress) progress_ = record;
         if (record->key.type == RecordKey::Type::parents) parents_ = record;
+        if (record->key.type == RecordKey::Type::first_due) first_due_ = record;
         records.push_back(std::move(*record));
     }
     journal_.emplace(incarnation_, std::move(records));
@@ -123,9 +124,22 @@ const std::string& Recorder::incarnation() {
     return incarnation_;
 }
 
-bool Recorder::had_records() {
+bool Recorder::was_deadline_lifted() {
     static_cast<void>(incarnation());
-    return had_records_;
+    return was_deadline_lifted_;
+}
+
+Timestamp Recorder::first_due_time(Timestamp due_at, int attempt) {
+    const std::lock_guard lock(mutex_);
+    static_cast<void>(journal());
+    if (first_due_ && attempt > 1) return first_due_->until.value_or(due_at);
+    // A redrive counts the attempts from 1 again, so such a record is out of date.
+    if (first_due_) store_.write({store_.remove_record(key_, *first_due_)});
+    first_due_ = {
+        .key = {incarnation_, RecordKey::Type::first_due},
+        .until = due_at,
+        .version = store_.next_serial()};
+    return due_at;
 }
 
 void Recorder::apply_earlier_progress() {
@@ -322,6 +336,8 @@ void Recorder::add_effects(lifecycle::Event event, Effects& effects) {
         end.name = end_of_steps;
         effects.push_back(Store::insert(store_.statements().add_promises, end));
     }
+    if (event == retry_later && first_due_ && first_due_->stored_as == 0)
+        effects.push_back(store_.store_record(key_, *first_due_).front());
     if (event != die) return;
     const std::lock_guard lock(mutex_);
     for (auto& record : journal().reopened_failures()) {

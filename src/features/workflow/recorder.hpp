@@ -30,7 +30,10 @@ public:
     // Call before the handler's first step or wait.
     void watch(const std::shared_ptr<consume::Job>& job);
     [[nodiscard]] std::shared_ptr<consume::Job> job(); // throws Interrupted if it is gone
-    [[nodiscard]] bool had_records();
+    [[nodiscard]] bool was_deadline_lifted();          // before this run
+    // Returns when the job's first attempt was due. A retry overwrites that time in the job's row, so
+    // after this call the settlement stores it. `due_at` is the time in the row.
+    [[nodiscard]] Timestamp first_due_time(Timestamp due_at, int attempt);
     [[nodiscard]] const std::string& incarnation();
 
     // These are those of Journal. check_complete() does nothing unless the records have been read.
@@ -90,7 +93,7 @@ private:
     std::atomic<bool> has_progressed_ = false;
     std::atomic<bool> is_loaded_ = false; // the next three members no longer change
     std::string incarnation_;
-    bool had_records_ = false;
+    bool was_deadline_lifted_ = false;
     bool has_steps_of_0_11_ = false;
 
     std::mutex mutex_; // guards what follows; held while the records are read
@@ -98,6 +101,7 @@ private:
     std::int64_t last_version_ = 0;
     bool knows_progress_ = false;
     std::optional<Record> progress_, parents_;
+    std::optional<Record> first_due_; // does not change once the handler runs
 };
 
 } // namespace rowq::detail::workflow

@@ -68,12 +68,6 @@ void Resolver::notify(std::optional<Timestamp> timeout) {
     next_timer_ = std::min(next_timer_, *timeout);
 }
 
-void Resolver::write_soon(claim::Effect statement) {
-    const std::lock_guard lock(mutex_);
-    unwritten_.push_back(std::move(statement));
-    resolving_.wake();
-}
-
 // A table that cannot have workflows is no problem until a push or a handler asks for one.
 bool Resolver::is_usable(Time now) try {
     if (store_->is_open() || now < next_search_ || !callbacks_.has_control_tables())
@@ -119,9 +113,7 @@ Resolver::Time Resolver::resolve_due(Time now) {
     std::unique_lock lock(mutex_);
     const bool is_notified = std::exchange(is_notified_, false);
     const bool polls = agenda_.is_due(now) || next_timer_ <= store_->now();
-    const auto unwritten = std::exchange(unwritten_, {});
     lock.unlock();
-    attempt("record the start of a job", [&] { store_->write_briefly(unwritten); });
     const auto changes = changes_;
     bool has_more = false;
     const bool succeeded = attempt("wake waiting jobs", [&] {

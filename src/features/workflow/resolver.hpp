@@ -34,8 +34,6 @@ public:
 
     // Call after committing a wake-up. `timeout`: that of a wait that has just begun.
     void notify(std::optional<Timestamp> timeout = {});
-    // Commits a statement in the background, together with others. Tries only once.
-    void write_soon(claim::Effect statement);
     // Does all work that is due, on the calling thread.
     void catch_up();
     // Of the wake-ups and timeouts that the last poll has seen; Timestamp::max() if there were none.
@@ -75,7 +73,6 @@ private:
 
     std::mutex mutex_; // guards the next members
     bool is_notified_ = false;
-    Effects unwritten_;
     Time next_pass_ = {};
     Timestamp next_timer_ = Timestamp::max(); // the earliest known check_at of a wait
     // Timeouts that this process has set, and that the maintainer's poll may learn of too late.

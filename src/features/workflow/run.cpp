@@ -27,18 +27,24 @@ bool TestReplays::covers(const Id& job) {
     return jobs_.contains(job);
 }
 
-Run::Run(std::shared_ptr<const RunContext> shared, const Content& job, Marker found)
-    : context(std::move(shared)), id(job.id), marker(std::move(found)), queue_(job.queue) {}
+Run::Run(
+    std::shared_ptr<const RunContext> shared, const Content& job, Marker found,
+    const consume::JobPolicy& policy)
+    : context(std::move(shared)),
+      id(job.id),
+      marker(std::move(found)),
+      row_{id, lifecycle::State::running, job.queue, marker},
+      attempt_(job.attempt),
+      due_at_(job.due_at),
+      expires_(policy.expires) {}
 
 void Run::prepare() try {
     if (failure_) throw Error(*failure_);
     if (std::exchange(prepared_, true)) return;
     store.statements();
-    if (context->replays->covers(id)) static_cast<void>(recorder.had_records());
+    if (context->replays->covers(id)) static_cast<void>(recorder.incarnation());
     if (marker.has_parents) wait_for_parents();
-    if (!marker.expires_at || halted_by()) return;
-    store.require_steps();
-    is_first_start_ = !recorder.had_records();
+    if (!halted_by()) deadline_ = read_deadline();
 } catch (const Error& error) {
     failure_ = error;
     throw;
@@ -56,21 +62,17 @@ void Run::wait_for_parents() {
     gate.suspend(parents_);
 }
 
-// The attempt column cannot tell whether a job has started: a snooze uses no attempt, and a crash uses
-// one of each prefetched job. So the first start is stored like a step.
-claim::Effect Run::start_record() { return store.start_record(key, recorder.incarnation()); }
-
-// If a receiver's record comes too late or fails, the settlement stores it. Only a crash can lose it, and
-// the job then expires, which is the safe side.
-void Run::start() {
-    if (!is_first_start_) return;
-    if (context->has_receiver)
-        context->resolver->write_soon(start_record());
-    else
-        store.write({start_record()});
+// A job's own deadline takes precedence over the worker's setting.
+std::optional<Timestamp> Run::read_deadline() {
+    if (!marker.expires_at && !expires_) return std::nullopt;
+    store.require_steps();
+    row_.incarnation = recorder.incarnation();
+    if (recorder.was_deadline_lifted()) return std::nullopt;
+    if (marker.expires_at || !due_at_) return marker.expires_at;
+    return recorder.first_due_time(*due_at_, attempt_) + expires_.value();
 }
 
-bool Run::is_overdue() const { return is_first_start_ && marker.is_overdue(store.now()); }
+bool Run::is_overdue() const { return deadline_ && *deadline_ <= store.now(); }
 
 // A step may settle its own delivery. Any other open call could still fail, or need a wait.
 void Run::close(bool has_succeeded) noexcept {
@@ -90,7 +92,7 @@ bool Run::after_open_call(std::function<void()> action) {
     return in_step != this && gate.after_open_call(std::move(action));
 }
 
-void Run::add_effects(const consume::Decision& decision, bool has_run, Effects& effects) noexcept {
+void Run::add_effects(const consume::Decision& decision, Effects& effects) noexcept {
     using enum lifecycle::Event;
     if (!store.is_open()) return; // the control tables cannot be used, so the row tells all
     const auto event = decision.event();
@@ -99,14 +101,10 @@ void Run::add_effects(const consume::Decision& decision, bool has_run, Effects& 
     if (event == ack) details = std::move(result_);
     if (event == die)
         details = {decision.failure ? decision.failure->last_error : "", context->dead_letter};
-    add_event_effects(
-        store, event, {id, lifecycle::State::running, queue_, marker}, effects, std::move(details));
+    add_event_effects(store, event, row_, effects, std::move(details));
 
     if (event == wait) add_waits(effects);
     recorder.add_effects(event, effects);
-    // A dead letter must not expire in its new queue either.
-    if (is_first_start_ && (has_run || event == die) && event != ack)
-        effects.push_back(start_record());
     if (event == die && !context->dead_letter.empty() &&
         !store.described().moves_dead_letters_to_queue())
         effects.push_back(register_dead_letter_table(store, context->dead_letter));

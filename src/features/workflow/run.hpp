@@ -7,6 +7,7 @@
 // Every step and wait is a Call, which applies all three.
 #pragma once
 
+#include "engine/consume/job_policy.hpp"
 #include "features/workflow/effects.hpp"
 #include "features/workflow/recorder.hpp"
 #include "features/workflow/resolver.hpp"
@@ -36,7 +37,6 @@ struct RunContext {
     std::shared_ptr<Resolver> resolver;
     std::string dead_letter;
     bool has_batches;
-    bool has_receiver;
     // Makes room in the pool for a step's transaction, for as long as the result exists.
     std::function<std::shared_ptr<void>()> reserve_connection;
     std::shared_ptr<TestReplays> replays;
@@ -46,18 +46,17 @@ struct RunContext {
 // Thread safe.
 class Run final : public consume::Attachment {
 public:
-    Run(std::shared_ptr<const RunContext> shared, const Content& job, Marker found);
+    Run(std::shared_ptr<const RunContext> shared, const Content& job, Marker found,
+        const consume::JobPolicy& policy);
 
     void prepare() override;
     [[nodiscard]] bool is_overdue() const override;
-    void start() override;
     [[nodiscard]] std::exception_ptr halted_by() const noexcept override {
         return gate.halted_by();
     }
     void close(bool has_succeeded) noexcept override;
     [[nodiscard]] bool after_open_call(std::function<void()> action) override;
-    void add_effects(
-        const consume::Decision& decision, bool has_run, Effects& effects) noexcept override;
+    void add_effects(const consume::Decision& decision, Effects& effects) noexcept override;
     void committed(const consume::Decision& decision) noexcept override;
 
     [[nodiscard]] bool keeps_result() const noexcept { return marker.keep_result.has_value(); }
@@ -85,16 +84,19 @@ public:
 
 private:
     void wait_for_parents();
-    [[nodiscard]] claim::Effect start_record();
+    [[nodiscard]] std::optional<Timestamp> read_deadline();
     void add_waits(Effects& effects);
 
-    const std::string queue_;
+    StoredJob row_; // prepare() may add the incarnation
+    const int attempt_;
+    const std::optional<Timestamp> due_at_;
+    const std::optional<std::chrono::milliseconds> expires_; // the worker's setting
 
     // Set by prepare(), before the handler runs.
     bool prepared_ = false;
     std::optional<Error> failure_;
     std::vector<Wait> parents_;
-    bool is_first_start_ = false; // of a job with a deadline
+    std::optional<Timestamp> deadline_;
 
     std::mutex mutex_; // guards the next members, and is never held during a statement
     EventDetails result_;

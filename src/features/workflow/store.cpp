@@ -148,7 +148,7 @@ void Store::require_steps() {
     if (!supports_steps())
         reject(
             "the application chooses this table's ids, so a job could take over the steps or the "
-            "start of an earlier one with its id: describe a created_at column");
+            "deadline of an earlier one with its id: describe a created_at column");
 }
 
 void Store::reject_unknown(std::string_view owner) const {
@@ -263,9 +263,10 @@ claim::Effect Store::remove_record(const std::string& job, const Record& record)
                        .ordinal = record.stored_as}));
 }
 
-claim::Effect Store::start_record(const std::string& job, const std::string& incarnation) {
-    const Record start{.key = {incarnation, RecordKey::Type::start}, .version = next_serial()};
-    return store_record(job, start).front();
+claim::Effect Store::lift_deadline(const std::string& job, const std::string& incarnation) {
+    const Record lifted{
+        .key = {incarnation, RecordKey::Type::no_deadline}, .version = next_serial()};
+    return store_record(job, lifted).front();
 }
 
 // A push holds a shared lock on the group's row, which keeps the group from being closed meanwhile.

@@ -76,7 +76,7 @@ public:
     void check_duration(std::string_view what, std::chrono::milliseconds duration) const;
     void check_value(std::string_view what, std::string_view value) const;
     void require_waiting();
-    void require_steps(); // also for deadlines, since a start is stored like a step
+    void require_steps(); // also for deadlines, which depend on the journal
     [[nodiscard]] bool supports_steps();
     // Throws `not_found` for an owner that names a job or a job group.
     [[noreturn]] void reject_unknown(std::string_view owner) const;
@@ -116,7 +116,7 @@ public:
     // which changes no row if another worker has stored its own first.
     [[nodiscard]] Effects store_record(const std::string& job, const Record& record);
     [[nodiscard]] claim::Effect remove_record(const std::string& job, const Record& record);
-    [[nodiscard]] claim::Effect start_record(
+    [[nodiscard]] claim::Effect lift_deadline(
         const std::string& job, const std::string& incarnation);
     // The statements that create a group, and that give it the state `done` or `cancelled`.
     [[nodiscard]] claim::Effect open_job_group(const std::string& name);

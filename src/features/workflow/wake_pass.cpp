@@ -174,9 +174,9 @@ void WakePass::plan_expiries(const StoredJobs& rows, Plan& planned) {
                                         : job.marker.expires_at && deadlines_.contains(key))
             candidates.emplace(key, job);
     }
-    const auto started = reader_.started(candidates);
+    const auto lifted = reader_.with_lifted_deadline(candidates);
     for (const auto& [key, job] : candidates) {
-        if (started.contains(key) || !store_.may_run_again(job)) continue;
+        if (lifted.contains(key) || !store_.may_run_again(job)) continue;
         if (job.marker.is_overdue(now_))
             planned[key] = {lifecycle::Event::expire};
         else
@@ -208,7 +208,7 @@ bool WakePass::are_groups_complete(std::span<const Wait> waits) {
 
 // Under the lock of a job's row, an unchanged version proves that the plan is for its present wait.
 void WakePass::apply(const Plan& planned) {
-    // A worker that has claimed an overdue job expires it, unless it crashes or gives the job back.
+    // A claimed job is left to its worker, but may return to the queue after a failure or a crash.
     constexpr std::chrono::seconds claimed_job_delay{5};
     if (planned.empty()) return;
     Names keys;
@@ -242,7 +242,7 @@ void WakePass::apply(const Plan& planned) {
             *in_, sql_.table(), lifecycle::Event::expire, expired, {.now = now_});
 }
 
-// Returns the jobs to expire that no worker holds, and that have still not started.
+// Returns the jobs to expire that no worker holds, and whose deadline still applies.
 std::set<std::string> WakePass::confirm_expiries(const Plan& planned, StoredJobs locked) {
     std::erase_if(locked, [&](const auto& one) {
         const auto plan = planned.find(one.first);
@@ -256,7 +256,7 @@ std::set<std::string> WakePass::confirm_expiries(const Plan& planned, StoredJobs
     for (const auto& id :
          guard_.emplace(*store_.database(), sql_.table()).unclaimed(*in_, ids, now_))
         confirmed.insert(rowq::to_string(id));
-    for (const auto& key : reader_.started(locked)) confirmed.erase(key);
+    for (const auto& key : reader_.with_lifted_deadline(locked)) confirmed.erase(key);
     return confirmed;
 }
 

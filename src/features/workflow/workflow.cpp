@@ -52,16 +52,9 @@ void require_deadlines(Store& store) {
     if (!store.described().has(Role::due_at) && !store.described().has(Role::created_at))
         store.reject(
             "`expires` counts from a job's due time: describe a due_at or created_at column");
-}
-
-// A job's own deadline takes precedence. A worker without this setting stores no starts, so an earlier
-// attempt counts as one. A lease that has expired does not, because the job may only have been prefetched.
-void add_deadline_of_kind(
-    const consume::JobPolicy& policy, const Content& job, std::optional<Marker>& marker) {
-    const int settled_attempts = job.attempt - (job.lease_expired ? 2 : 1);
-    if (!policy.expires || !job.due_at || settled_attempts > 0) return;
-    if (!marker) marker.emplace();
-    if (!marker->expires_at) marker->expires_at = *job.due_at + *policy.expires;
+    if (store.described().has(Role::due_at) && !store.described().has(Role::attempt))
+        store.reject(
+            "`expires` counts from when a job's first attempt was due: describe an attempt column, or set the deadline in the push");
 }
 
 class Workflows final : public broker::Component {
@@ -76,21 +69,19 @@ public:
             table.resolver->add_dead_letter_table(dead_letter);
         const auto context = std::make_shared<const RunContext>(RunContext{
             table.store, table.resolver, dead_letter, bool(config.handler.call_batch),
-            config.options->inbox != nullptr,
             [connections = connections_] { return connections->reserve(); },
             std::make_shared<TestReplays>(replays_)});
-        const auto* policies = config.policies.has_deadlines() ? &config.policies : nullptr;
-        if (policies != nullptr) require_deadlines(*table.store);
-        return [context,
-                policies](Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
+        if (config.policies.has_deadlines()) require_deadlines(*table.store);
+        return [context, policies = &config.policies](
+                   Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
+            const auto& policy = policies->of(job);
             auto marker = is_asked_for ? Marker() : Marker::take_from(job.headers);
             if (marker && !marker->table.empty() &&
                 marker->table != sql::lower(context->store->described().relation()))
                 marker->expires_at.reset();
-            if (policies != nullptr && !is_asked_for)
-                add_deadline_of_kind(policies->of(job), job, marker);
-            if (!marker && context->replays->covers(job.id)) marker.emplace();
-            return marker ? std::make_shared<Run>(context, job, std::move(*marker)) : nullptr;
+            if (!marker && (policy.expires || context->replays->covers(job.id))) marker.emplace();
+            return marker ? std::make_shared<Run>(context, job, std::move(*marker), policy)
+                          : nullptr;
         };
     }
 

@@ -32,13 +32,14 @@ std::vector<Transition> make_transitions() {
         {E::release,     {running}, due},
         // The awaited promise may be resolved at the same moment, by a transaction that sees no wait.
         {E::wait,        {running}, waiting,   {.ends_waits = true, .rechecks_waits = true}},
-        {E::die,         {running}, dead,      {.result = R::dead}},
+        // A dead letter must not expire in its new queue.
+        {E::die,         {running}, dead,      {.result = R::dead, .lifts_deadline = true}},
 
         {E::wake,        {waiting}, due,       {.ends_waits = true}},
         // The parent may change again before these two commit.
         {E::dependency_failed,  {waiting}, failed_by_dependency, {.result = R::dead, .rechecks_waits = true}},
         {E::dependency_revived, {failed_by_dependency}, waiting, {.result = R::pending, .rechecks_waits = true}},
-        // Only before the job's first start. A `running` job has then been claimed, but not started.
+        // Only while the job's journal is empty. A `running` job has been claimed, but its run has not begun.
         {E::expire, {due, deferred, scheduled, retrying, waiting, running}, expired,
             {.result = R::expired, .rechecks_waits = true}},
 

@@ -170,7 +170,7 @@ const auto& kind_declarations() {
           "Fail an attempt that takes longer", "none, or 30s for an HTTP handler"},
          types::positive_duration("fail every job"), &From::timeout, &JobOptions::timeout},
         {{"expires", Scope::kind, "Failures",
-          "Let a job expire if it has been due for this long without ever starting", "never"},
+          "Start no run of a job later than this after its first attempt was due", "never"},
          types::positive_duration("expire every job"), &From::expires, &JobOptions::expires},
     });
     return all;

@@ -55,8 +55,7 @@ constexpr std::array counted_events{
         Event::Kind::cancelled,
         {"rowq_jobs_cancelled_total", "Jobs in flight that an operator cancelled or deleted."}},
     CountedEvent{
-        Event::Kind::expired,
-        {"rowq_jobs_expired_total", "Jobs that did not start by their deadline."}},
+        Event::Kind::expired, {"rowq_jobs_expired_total", "Jobs that missed their deadline."}},
     CountedEvent{
         Event::Kind::released,
         {"rowq_jobs_released_total", "Jobs that went back to their queue without an outcome."}},

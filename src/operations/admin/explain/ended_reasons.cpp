@@ -78,7 +78,8 @@ std::optional<Reason> cancel_or_expiry(const Situation& at) {
     if (state == lifecycle::State::cancelled)
         return Reason{"cancelled", "An operator cancelled the job."};
     if (state != lifecycle::State::expired) return std::nullopt;
-    return Reason{"expired", "The job has expired, because no worker started it by its deadline."};
+    return Reason{
+        "expired", "The job has expired, because its deadline passed before its next run."};
 }
 
 std::string advice_for_dead(const Situation& at, const std::string& redrive_arguments) {

@@ -614,7 +614,7 @@ void FactGatherer::read_workflow(const JobTables& tables) {
     for (const auto& [key, row] : rows) {
         facts_.died_with_parent = row.state == lifecycle::State::failed_by_dependency;
         if (is_queued(state) && row.marker.is_overdue(facts_.now) &&
-            reader.rows().started(rows).empty())
+            reader.rows().with_lifted_deadline(rows).empty())
             facts_.missed_deadline = row.marker.expires_at;
     }
     if (state == JobState::waiting && facts_.waits->empty()) read_row(tables); // it may have woken

@@ -262,10 +262,12 @@ Statement select_possibly_crashed(const TableSql& t, std::span<const Id> ids) {
         where({id_among(t, ids), "(" + may_have_crashed + ") IS TRUE"}));
 }
 
+// The patterns match the names for which workflow::RecordKey::lifts_deadline() is true.
 Statement select_any_step(const TableSql& t, const ControlSql& control, const Id& job) {
     return t.statement(
         "SELECT 1 FROM " + control.qualified(promises_table) +
         " WHERE scope = " + Sql::value(owner::of(owner::steps, rowq::to_string(job))) +
+        " AND (name LIKE '%:j%' OR name LIKE '%:b%')" +
         " AND (table_name = " + control.job_table_key() + ") IS TRUE LIMIT 1");
 }
 

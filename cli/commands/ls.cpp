@@ -103,7 +103,7 @@ void run(const GlobalOptions& globals, const LsCommand& command) {
     if (command.payload)
         query.payload_bytes = globals.json ? std::numeric_limits<std::size_t>::max() : max_preview;
     const auto table = session.admin.info();
-    if (jobs.state == "dead" && !moved && !table.has_dead_state)
+    if (jobs.state == "dead" && table.dead_letters.empty() && !table.has_dead_state)
         throw UsageError("--state dead: the table has no failed_at column or dead status; "
                          "pass the same --dead-letter as to \"rowq work\"");
     if (moved && table.has_queues && !jobs.fingerprint) query.filter.queue = jobs.dead_letter;

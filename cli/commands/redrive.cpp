@@ -26,10 +26,6 @@ struct RedriveCommand {
 void check_source_and_destination(const RedriveCommand& command, const AnyTable& table) {
     const std::string& from = command.jobs.dead_letter;
     const bool has_queues = table.has(Role::queue);
-    if (from.empty() && !table.has_dead_state())
-        throw UsageError(
-            "--dead-letter is required: the table has no failed_at column or dead status, "
-            "so name its dead-letter queue or table");
     if (!has_queues && command.to)
         throw UsageError("--to: the table has no queue column; leave --to out");
     if (!from.empty() && from == (has_queues ? command.to : std::string(table.name())))
@@ -42,11 +38,10 @@ void report_skipped_jobs(
     const GlobalOptions& globals, const RedriveCommand& command, const Admin& admin,
     const TableInfo& table, JobFilter filter, std::int64_t moved) {
     if (globals.quiet || moved == command.bulk.limit) return;
-    const std::string& from = command.jobs.dead_letter;
     // Given a destination, a dry run also counts the dead letters of unknown origin.
     auto to = command.to;
-    if (!to && !from.empty() && table.has_queues) {
-        to = from + "-redriven";
+    if (!to && !table.dead_letters.empty() && table.has_queues) {
+        to = table.dead_letters.back() + "-redriven";
         const auto left =
             admin.redrive(filter, {.dry_run = true}, to) - (command.bulk.dry_run ? moved : 0);
         if (left > 0)
@@ -90,8 +85,12 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
     static_cast<void>(resolve_queue(description, jobs.queue));
     check_source_and_destination(command, description);
     const AdminSession session(globals, {jobs.dead_letter});
-    if (command.from_step) return redrive_from_step(globals, command, session.admin);
     const auto table = session.admin.info();
+    if (table.dead_letters.empty() && !table.has_dead_state)
+        throw UsageError(
+            "--dead-letter is required: the table has no failed_at column or dead status, "
+            "so name its dead-letter queue or table");
+    if (command.from_step) return redrive_from_step(globals, command, session.admin);
     auto filter = jobs.filter();
     // Cancelled and expired jobs stay in their own queue.
     if (!jobs.dead_letter.empty() && table.has_queues && !jobs.fingerprint &&
@@ -103,7 +102,7 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
     const auto named = std::ssize(filter.ids);
     if (named == 0) report_skipped_jobs(globals, command, session.admin, table, filter, moved);
     if (moved >= named) return;
-    const bool needs_origin = !jobs.dead_letter.empty() && table.has_queues && !command.to;
+    const bool needs_origin = !table.dead_letters.empty() && table.has_queues && !command.to;
     throw std::runtime_error(fmt::format(
         "{} of {} jobs were not moved, since they are not {} or are running, "
         "locked or finished{}",

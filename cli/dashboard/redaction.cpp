@@ -27,7 +27,7 @@ constexpr const char* redacted_mark = "[redacted]";
 bool is_safe_response_field(std::string_view name) {
     static const std::set<std::string_view> names{
         "blocking_job", "check",    "checks",      "claim",   "code",       "cron",  "database",
-        "dead_letter",  "example",  "fingerprint", "id",      "job",        "kind",  "kinds",
+        "dead_letters", "example",  "fingerprint", "id",      "job",        "kind",  "kinds",
         "last_job",     "missed",   "name",        "outcome", "overlap",    "queue", "queues",
         "rate",         "relation", "result",      "server",  "severity",   "state", "table",
         "time_zone",    "type",     "version",     "worker",  "worker_pool"};

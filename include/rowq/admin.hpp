@@ -29,7 +29,8 @@ class Source;
 /// The options of an Admin.
 struct AdminOptions {
     /// The workers' Subscription::dead_letter(): a queue, or a table if there is no queue column.
-    /// Its jobs count as dead. Default: none; only jobs that are marked in place are dead.
+    /// Its jobs count as dead. Needed only without control tables, because workers store their dead
+    /// letters there, and for a dead-letter table that several job tables share.
     std::string dead_letter = {};
 };
 
@@ -95,11 +96,12 @@ enum class CancelResult : std::uint8_t {
 
 /// What a table's columns allow, and where it is.
 struct TableInfo {
-    std::string table = {};          ///< as written in the table description
-    std::string database = {};       ///< the connection URL without its password
-    std::string server = {};         ///< such as "PostgreSQL 15.13"
-    std::string claim = {};          ///< "lease", "row-lock" or "advisory"
-    std::string dead_letter = {};    ///< see AdminOptions::dead_letter
+    std::string table = {};    ///< as written in the table description
+    std::string database = {}; ///< the connection URL without its password
+    std::string server = {};   ///< such as "PostgreSQL 15.13"
+    std::string claim = {};    ///< "lease", "row-lock" or "advisory"
+    /// The queues or tables whose jobs count as dead; see AdminOptions::dead_letter.
+    std::vector<std::string> dead_letters = {};
     Timestamp now = {};              ///< the database's time
     bool has_queues = false;         ///< the table has a queue column
     bool has_due_times = false;      ///< the table has a `due_at` column

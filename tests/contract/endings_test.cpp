@@ -86,4 +86,59 @@ TEST_P(DuplicatePushes, get_the_result_of_the_existing_job_or_are_refused) {
     }
 }
 
+class StoredDeadLetters : public Endings {
+protected:
+    void kill_job_in(Text queue, Text destination) {
+        const auto before = recorder->count(Event::Kind::settled);
+        workers.emplace(broker())
+            .subscribe(table, queue, [](Text) { return dead_letter(); })
+            .dead_letter(destination);
+        workers->start();
+        ASSERT_TRUE(eventually_reported(Event::Kind::settled, before + 1));
+        workers.reset();
+    }
+    void expect_dead(const std::vector<Id>& ids) {
+        std::int64_t counted = 0;
+        for (const auto& queue : admin().stats().queues) {
+            counted += queue.dead.value;
+            EXPECT_EQ(queue.due.value, 0);
+        }
+        EXPECT_EQ(counted, std::ssize(ids));
+        EXPECT_EQ(admin().list({.filter = {.state = JobState::dead}}).jobs.size(), ids.size());
+        for (const auto& id : ids) {
+            const auto explained = admin().explain(id);
+            EXPECT_EQ(explained.job.value().state, JobState::dead);
+            EXPECT_EQ(explained.reasons.at(0).code, "dead");
+        }
+    }
+};
+ROWQ_CASES(StoredDeadLetters, cases_of(ClaimStrategy::lease));
+
+TEST_P(StoredDeadLetters, are_known_to_all_readers_after_their_workers_have_gone) {
+    std::vector<Id> ids;
+    for (const auto* destination : {"failed", "it's over"}) {
+        ids.push_back(publisher->push("x"));
+        kill_job_in("q", destination);
+        expect_dead(ids);
+    }
+    EXPECT_EQ(admin().errors().groups.size(), 1U);
+    EXPECT_EQ(admin().redrive({}), 2);
+    EXPECT_EQ(rows("jobs WHERE queue = 'q'"), 2);
+}
+
+TEST_P(StoredDeadLetters, include_tables_unless_they_are_dropped_or_shared) {
+    session().run("DROP TABLE jobs; DELETE FROM rowq_tables");
+    for (const auto* name : {"jobs", "dead1", "dead2"}) create_table(database(), name);
+    table = jobs({.queue = false});
+    for (const int id : {1, 2}) {
+        add({.id = id});
+        kill_job_in("", "dead" + std::to_string(id));
+    }
+    expect_dead({1, 2});
+    session().run("DROP TABLE dead1");
+    expect_dead({2});
+    session().run("INSERT INTO rowq_dead_letters VALUES ('other', 'dead2', 1)");
+    expect_dead({});
+}
+
 }} // namespace rowq::test

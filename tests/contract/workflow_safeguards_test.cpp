@@ -871,23 +871,6 @@ TEST_P(WorkflowSafeguards, retention_never_deletes_an_active_wait) {
     EXPECT_EQ(rows("rowq_waits"), 1);
 }
 
-TEST_P(WorkflowSafeguards, a_dead_letter_table_is_registered_at_the_start_and_by_a_settlement) {
-    session().run("DROP TABLE jobs; DELETE FROM rowq_tables");
-    for (const auto* name : {"jobs", "dead"}) create_table(database(), name);
-    const auto handler = [](Text, const Delivery& job) { return step(job, "s"), dead_letter(); };
-    workers.emplace(broker())
-        .subscribe(jobs({.queue = false}), handler)
-        .poll_interval(often)
-        .max_attempts(1)
-        .dead_letter("dead");
-    workers->start();
-    ASSERT_TRUE(eventually([&] { return promises("dead_letter_tables:") == 1; }));
-    session().run("DELETE FROM rowq_promises");
-    add({.id = 1});
-    ASSERT_TRUE(eventually_reported(Event::Kind::settled));
-    EXPECT_EQ(promises("dead_letter_tables:"), 1);
-}
-
 // Waking
 
 // The sweep hides a missing wake-up from other tests, but takes hours on a large table.

@@ -132,14 +132,6 @@ TEST_F(ExplainReasons, a_redriven_job_is_not_backing_off) {
     EXPECT_EQ(codes(), "backing_off undecodable");
 }
 
-TEST_F(ExplainReasons, a_dead_letter_queue_with_workers_is_a_queue) {
-    job().queue = "failed";
-    subscription().dead_letter = "failed";
-    EXPECT_EQ(codes(), "dead");
-    add_process("web:2").queue = "failed";
-    EXPECT_EQ(codes(), "ready");
-}
-
 TEST_F(ExplainReasons, matches_a_lease_holder_by_name_or_process_id) {
     job().state = JobState::running;
     facts.columns.leased_until = facts.now + 20s;

@@ -293,6 +293,7 @@ void BrokerCore::start() {
     const std::lock_guard lock(mutex_);
     consume::SharedPools pools;
     auto opened = open_all(pools);
+    component_->declare(subscriptions_);
     open_services(opened);
     consumers_ = std::move(opened);
     router_.emplace(runtime_, *database_, *options_.observer, consumers_, *notifier_);

@@ -23,6 +23,7 @@ constexpr auto agenda_interval = 1s;
 constexpr auto maintainer_delay = 2 * agenda_interval;
 constexpr auto sweep_interval = 5s;
 constexpr auto pruning_interval = 10s;
+constexpr std::string_view storing_rules = "store the worker's dead letters and death hooks";
 
 // Stored as the two numbers, with a space between them.
 struct SweepPosition {
@@ -80,12 +81,15 @@ bool Resolver::is_usable(Time now) try {
     return false;
 }
 
-// A settlement does this too, but not for a job that dies before its handler asks for its steps.
-void Resolver::register_dead_letter_tables() {
-    std::erase_if(unregistered_tables_, [&](const std::string& name) {
-        const Effects insert{register_dead_letter_table(*store_, name)};
-        return attempt("register the dead-letter table", [&] { store_->write_briefly(insert); });
-    });
+void Resolver::declare(control::DeathRules rules) {
+    unstored_rules_ = std::move(rules);
+    attempt(storing_rules, [&] { store_rules(); });
+}
+
+void Resolver::store_rules() {
+    const auto database = store_->database();
+    control::Schema schema(*database, store_->described().name(), 500ms);
+    if (unstored_rules_.store(schema)) unstored_rules_ = {};
 }
 
 // Claims report outages and locks, so this stays silent about them.
@@ -138,7 +142,7 @@ Resolver::Time Resolver::resolve_due(Time now) {
 }
 
 bool Resolver::poll(bool checks_all_timeouts) {
-    register_dead_letter_tables();
+    attempt(storing_rules, [&] { store_rules(); });
     std::unique_lock lock(mutex_);
     // The poll's answer may be older than the wait that has set the timer.
     const auto began = store_->now();

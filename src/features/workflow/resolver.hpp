@@ -8,6 +8,7 @@
 //   maintains the table checks one page of waits every five seconds. If several do, they take turns.
 #pragma once
 
+#include "engine/control/death_rules.hpp"
 #include "features/workflow/retention.hpp"
 #include "features/workflow/wake_pass.hpp"
 #include "foundation/runtime/service.hpp"
@@ -28,8 +29,8 @@ public:
         const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
         std::shared_ptr<Store> store, Callbacks callbacks);
 
-    // Before the services start: jobs in this table keep their steps, because a redrive resumes them.
-    void add_dead_letter_table(const std::string& name) { unregistered_tables_.insert(name); }
+    // Call before the services start. If the rules cannot be stored now, each poll tries again.
+    void declare(control::DeathRules rules);
     [[nodiscard]] std::array<runtime::Service*, 2> services() { return {&resolving_, &pruning_}; }
 
     // Call after committing a wake-up. `timeout`: that of a wait that has just begun.
@@ -43,7 +44,7 @@ private:
     using Time = runtime::Time;
 
     [[nodiscard]] bool is_usable(Time now);
-    void register_dead_letter_tables();
+    void store_rules();
     // Returns false if `work` has failed.
     bool attempt(std::string_view action, const std::function<void()>& work);
     void warn_once(std::string_view action, const Error& error);
@@ -66,7 +67,7 @@ private:
     control::PolledRead next_promise_check_; // for pruning_
 
     std::mutex pass_mutex_; // held during a step; guards the next members
-    std::set<std::string> unregistered_tables_;
+    control::DeathRules unstored_rules_;
     control::PolledRead agenda_;
     Time next_search_ = {};
     std::size_t changes_ = 0;

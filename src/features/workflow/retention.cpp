@@ -1,5 +1,6 @@
 #include "features/workflow/retention.hpp"
 
+#include "engine/control/death_rules.hpp"
 #include "engine/control/shared_state.hpp"
 #include "features/workflow/reader.hpp"
 #include "foundation/base/value_conversions.hpp"
@@ -16,8 +17,6 @@ using sql::WorkflowSql;
 
 namespace {
 
-// The owner whose promises are named after the job table's dead-letter tables. They never expire.
-constexpr const char* dead_letter_owner = "dead_letter_tables:";
 // How often retention looks at a row that may be needed for a long time.
 constexpr std::chrono::hours idle_recheck_interval{24};
 
@@ -36,8 +35,10 @@ std::map<std::string, Timestamp> needed_jobs(Store& store, Reader& reader, const
     };
     add_rows("");
     bool sees_all = reader.sees_all_jobs();
-    const auto dead_letter_tables = WorkflowSql::read_promises(
-        store.read(sql::select_promises(store.statements(), Names{dead_letter_owner}, false)));
+    // Jobs in a dead-letter table keep their steps, because a redrive resumes them.
+    auto dead_letter_tables = control::read_dead_letters(
+        store.read(sql::select_dead_letters(store.statements().control())));
+    std::erase_if(dead_letter_tables, [](const auto& one) { return !one.is_table; });
     for (const auto& table : dead_letter_tables) try {
             add_rows(table.name);
         } catch (const Error& error) {
@@ -153,15 +154,6 @@ Timestamp OldestJob::pushed_at(Store& store) {
         pushed_at_ = clamped_time<std::chrono::microseconds>(oldest);
     read_at_ = now;
     return pushed_at_;
-}
-
-claim::Effect register_dead_letter_table(Store& store, const std::string& name) {
-    return Store::insert(
-        store.statements().add_promises, Promise{
-                                             .owner = dead_letter_owner,
-                                             .name = name,
-                                             .state = ResultState::done,
-                                             .check_at = never_checked});
 }
 
 bool prune_promises(Store& store, OldestJob& oldest_job) {

@@ -30,7 +30,4 @@ bool prune_promises(Store& store, OldestJob& oldest_job);
 // Checks waits that were due for it at `now`, and whose timeouts have been acted on.
 void prune_waits(Store& store, std::vector<Wait> waits, Timestamp now);
 
-// Tells the retention of every worker to look for jobs in this table too. A redrive resumes them.
-[[nodiscard]] claim::Effect register_dead_letter_table(Store& store, const std::string& name);
-
 } // namespace rowq::detail::workflow

@@ -1,6 +1,5 @@
 #include "features/workflow/run.hpp"
 
-#include "features/workflow/retention.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/workflow/waits.hpp"
 
@@ -105,9 +104,6 @@ void Run::add_effects(const consume::Decision& decision, Effects& effects) noexc
 
     if (event == wait) add_waits(effects);
     recorder.add_effects(event, effects);
-    if (event == die && !context->dead_letter.empty() &&
-        !store.described().moves_dead_letters_to_queue())
-        effects.push_back(register_dead_letter_table(store, context->dead_letter));
 }
 
 // The settlement writes the waits, so a worker that has lost the job changes nothing.

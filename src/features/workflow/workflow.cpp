@@ -65,8 +65,6 @@ public:
     consume::Attach attach_to(const consume::SubscriptionConfig& config) override {
         const auto& table = table_for(config.table);
         const auto& dead_letter = config.options->dead_letter;
-        if (!dead_letter.empty() && !config.table.moves_dead_letters_to_queue())
-            table.resolver->add_dead_letter_table(dead_letter);
         const auto context = std::make_shared<const RunContext>(RunContext{
             table.store, table.resolver, dead_letter, bool(config.handler.call_batch),
             [connections = connections_] { return connections->reserve(); },
@@ -89,6 +87,19 @@ public:
         return [store = table_for(table).store](const Id& job, int attempt) {
             return read_renewed_attempts(*store, job, attempt);
         };
+    }
+
+    void declare(const std::deque<consume::SubscriptionConfig>& subscriptions) override {
+        std::map<Resolver*, control::DeathRules> all;
+        for (const auto& config : subscriptions) {
+            auto& rules = all[table_for(config.table).resolver.get()];
+            const auto& dead_letter = config.options->dead_letter;
+            if (!dead_letter.empty() &&
+                std::ranges::count(rules.dead_letters, dead_letter, &sql::DeadLetter::name) == 0)
+                rules.dead_letters.push_back(
+                    {dead_letter, !config.table.moves_dead_letters_to_queue()});
+        }
+        for (auto& [resolver, rules] : all) resolver->declare(std::move(rules));
     }
 
     void replay_after_steps(bool enabled) override { *replays_ = enabled; }

@@ -40,15 +40,16 @@ sql::JobView view_with_job(const JobTables& tables, const Id& id, Effect effect)
         return !read_job_infos(tables, view, {.ids = {id}}, 0).empty();
     };
     const auto* view = &tables.views().front();
-    if (tables.views().size() > 1 && has_job(tables.views().back())) {
+    for (const auto& other : tables.dead_letter_tables()) {
+        if (!has_job(other)) continue;
         if (!has_job(*view))
-            view = &tables.views().back();
+            view = &other;
         else if (effect == Effect::remove)
             throw tables.invalid(
-                "the job table and the dead-letter table both have a job with this id: leave the "
-                "dead letter out to delete the first, or select the second by its state, dead");
+                "the job table and the dead-letter table both have a job with this id: select one "
+                "of them by its state");
     }
-    return {view->t, view->dead_letter_queue, view->is_dead_letter_table};
+    return {view->t, view->dead_letter_queues, view->is_dead_letter_table};
 }
 
 // A request from an earlier call must not hit the job again after a redrive.
@@ -204,7 +205,10 @@ public:
         require_dead_jobs();
         const sql::JobView& home = tables_.views().front();
         if (to) check_destination(*to);
-        if (!to && !home.dead_letter_queue.empty() && !home.t.has(Role::errors))
+        const bool means_dead_letters =
+            !home.t.table.has_dead_state() || !tables_.target().options.dead_letter.empty();
+        if (!to && means_dead_letters && !home.dead_letter_queues.empty() &&
+            !home.t.has(Role::errors))
             throw tables_.invalid(
                 "the table has no errors column that records where a dead letter came from: "
                 "name the destination queue");
@@ -272,11 +276,11 @@ private:
         const sql::JobView& home = tables_.views().front();
         if (!home.t.has(Role::queue))
             throw tables_.invalid("the table has no queue column: name no destination queue");
-        if (to.empty() || !is_text_id(to) || to == home.dead_letter_queue)
+        if (to.empty() || !is_text_id(to) || home.dead_letter_queues.contains(to))
             throw tables_.invalid(
                 "the destination must be a queue other than the dead-letter queue");
         const auto problem = preflight::problem_with_destination(
-            tables_.target().database, home.t, home.dead_letter_queue, to);
+            tables_.target().database, home.t, tables_.target().options.dead_letter, to);
         if (!problem.empty())
             throw tables_.invalid(fmt::format(
                 "\"{}\" cannot be the destination, because {}: name another queue", to, problem));

@@ -151,7 +151,7 @@ sql::JobView BulkChange::view_of_batch(const sql::JobView& view, std::span<const
         live_ = read_live_state(tables_.target());
         live_age_ = {};
     }
-    sql::JobView current{view.t, view.dead_letter_queue};
+    sql::JobView current{view.t, view.dead_letter_queues};
     for (const auto& id : ids) {
         if (const auto found = live_.running.find(id); found != live_.running.end())
             current.running.push_back(found->second.job);

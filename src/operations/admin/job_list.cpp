@@ -43,7 +43,8 @@ std::optional<std::int64_t> shown_attempt(
     const sql::JobView& view, const JobInfo& job, const Value& column) {
     const TableSpec& table = view.t.table;
     const bool dead = sql::base_state(job.state) == JobState::dead;
-    const bool moved = dead && view.has_dead_letters() && job.queue == view.dead_letter_queue;
+    const bool moved =
+        dead && (view.is_dead_letter_table || view.dead_letter_queues.contains(job.queue));
     const auto stored = as_integer(column);
     if (dead && (moved || !stored) && !job.errors.empty()) return job.errors.back().attempt;
     if (!stored || (dead && !moved)) return stored;

@@ -5,6 +5,7 @@
 #include "operations/admin/source.hpp"
 #include "storage/sql/states/job_view.hpp"
 
+#include <deque>
 #include <map>
 #include <span>
 #include <vector>
@@ -44,15 +45,18 @@ struct LiveState {
 
 class JobTables {
 public:
-    // Reads the heartbeats. Throws `schema` if the dead-letter table does not exist.
+    // Reads the heartbeats and the dead letters. Throws `schema` if the options name a missing table.
     explicit JobTables(Target target);
     JobTables(const JobTables&) = delete;
     JobTables& operator=(const JobTables&) = delete;
 
     [[nodiscard]] const Target& target() const noexcept { return target_; }
     [[nodiscard]] const LiveState& live() const noexcept { return live_; }
-    // The job table and, if there is one, the dead-letter table.
+    // The job table, followed by its dead-letter tables.
     [[nodiscard]] const std::vector<sql::JobView>& views() const noexcept { return views_; }
+    [[nodiscard]] std::span<const sql::JobView> dead_letter_tables() const noexcept {
+        return std::span(views_).subspan(1);
+    }
 
     // Returns the filter with its ids canonical, sorted and distinct. Empty if it names only ids
     // that no job can have. Throws `invalid_config` if the table cannot be filtered like that.
@@ -68,10 +72,12 @@ public:
     [[nodiscard]] Error invalid(std::string_view text) const;
 
 private:
+    void add_stored_dead_letters();
+    void add_dead_letter_table(const std::string& name);
+
     Target target_;
     LiveState live_;
-    TableSpec dead_letter_table_;
-    sql::Catalog dead_letter_catalog_;
+    std::deque<std::pair<TableSpec, sql::Catalog>> dead_letter_tables_;
     std::vector<sql::JobView> views_; // refer to the members above
 };
 

@@ -286,7 +286,7 @@ private:
     void read_parts(const std::vector<Part*>& parts) {
         std::vector<sql::Statement> statements;
         for (const auto* part : parts) {
-            sql::JobView view{view_.t, view_.dead_letter_queue, view_.is_dead_letter_table};
+            sql::JobView view{view_.t, view_.dead_letter_queues, view_.is_dead_letter_table};
             const bool one_queue = part->has_one_queue();
             const auto queue = one_queue ? queue_name(part->range.prefix.front()) : "";
             for (const auto& job : view_.running) {
@@ -372,7 +372,7 @@ private:
     void mark_inexact(
         const std::string& queue, const sql::JobScan& scan, std::vector<JobState> states) {
         // Queued jobs are dead in the dead-letter queue, and only there.
-        if (!view_.dead_letter_queue.empty() && queue == view_.dead_letter_queue) {
+        if (view_.dead_letter_queues.contains(queue)) {
             std::erase(states, JobState::due);
             std::erase(states, JobState::scheduled);
             std::erase(states, JobState::waiting);
@@ -493,8 +493,8 @@ QueueStats stats_of_queue(
 TableStats table_stats(const JobTables& tables, const StatsOptions& options) {
     const auto in_use = queues_in_use(tables);
     auto counts = count_jobs(tables, tables.views().front(), in_use, options.exact);
-    if (tables.views().size() > 1) {
-        auto dead_letters = count_jobs(tables, tables.views().back(), in_use, options.exact);
+    for (const auto& view : tables.dead_letter_tables()) {
+        auto dead_letters = count_jobs(tables, view, in_use, options.exact);
         const auto add = [](StateCounts& sum, StateCounts& more) {
             for (const JobState state : counted_states)
                 sum[state] = {

@@ -279,8 +279,8 @@ bool ScanWalker::skip_ahead(const db::Result& rows) {
         state_ != JobState::running)
         return false;
     const std::size_t last = rows.rows() - 1;
-    if (scan_.by_queue && state_ != JobState::running && !view_.dead_letter_queue.empty() &&
-        as_text(rows.at(last, walked_key)) == view_.dead_letter_queue) {
+    if (scan_.by_queue && state_ != JobState::running &&
+        view_.dead_letter_queues.contains(as_text(rows.at(last, walked_key)).value_or(""))) {
         seek(walked_key_of(rows, last, 1));
         return true;
     }

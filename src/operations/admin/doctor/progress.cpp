@@ -235,14 +235,6 @@ private:
         return !job.due_since || now() - *job.due_since >= max_age_;
     }
 
-    // Jobs in a dead-letter queue look due, but no worker is meant to run them.
-    [[nodiscard]] bool is_dead_letter(const std::string& queue) const {
-        return !queue.empty() && std::ranges::any_of(live().workers, [&](const WorkerInfo& one) {
-            return std::ranges::count(one.subscriptions, queue, &WorkerSubscription::dead_letter) >
-                   0;
-        }) && !QueuePulse(live(), queue).has_workers;
-    }
-
     // A rate tells in advance that a job will wait too long.
     [[nodiscard]] std::set<std::string> queues_with_slow_rates() const try {
         std::set<std::string> queues;
@@ -301,7 +293,6 @@ private:
         slow_rates_ = queues_with_slow_rates();
         std::vector<OldestJob> jobs;
         for (const auto& [queue, job] : oldest.by_queue) {
-            if (is_dead_letter(queue)) continue;
             if (is_old(job) || slow_rates_.contains(queue)) jobs.push_back(job);
             if (is_old(job)) add_idle_kinds(job, jobs);
         }

@@ -11,23 +11,6 @@ namespace rowq::detail::admin {
 
 namespace {
 
-// Without AdminOptions::dead_letter, the heartbeats or the job's history can reveal a dead-letter
-// queue. If a worker consumes that queue, its jobs are explained like any others.
-bool is_in_dead_letter(const Situation& at) {
-    const auto& queue = at.job().queue;
-    if (sql::base_state(at.job().state) == JobState::dead)
-        return at.facts.in_dead_letter_table || (!queue.empty() && queue == at.facts.dead_letter);
-    const bool waits = is_queued(at.job().state);
-    if (!waits || queue.empty() || !at.subscribers.empty()) return false;
-    for (const auto& worker : at.facts.live.workers) {
-        if (std::ranges::count(worker.subscriptions, queue, &WorkerSubscription::dead_letter) > 0)
-            return true;
-    }
-    if (at.job().errors.empty()) return false;
-    const auto& left = at.job().errors.back().queue;
-    return !left.empty() && left != queue && at.job().attempt > 1; // a redrive resets the attempt
-}
-
 void add_missing(const Situation& at, Reasons& reasons) {
     Reason reason{
         "missing",
@@ -42,18 +25,6 @@ void add_missing(const Situation& at, Reasons& reasons) {
             "This user sees no job with this id in {}, but {}.", at.facts.table,
             at.facts.row_security);
         reason.fix = "Ask again as the table's owner.";
-    }
-    for (const auto& worker : at.facts.live.workers) {
-        for (const auto& one : worker.subscriptions) {
-            const bool moves_to_table = one.queue.empty() && !one.all_queues;
-            if (!moves_to_table || one.dead_letter.empty() || !at.facts.dead_letter.empty())
-                continue;
-            reason.fix = fmt::format(
-                "Look in the dead-letter table with {}.",
-                at.command(
-                    fmt::format("explain --dead-letter {}", shell_word(one.dead_letter)),
-                    at.facts.id));
-        }
     }
     reasons.push_back(std::move(reason));
 }
@@ -100,8 +71,9 @@ std::string advice_for_dead(const Situation& at, const std::string& redrive_argu
                redrive);
 }
 
-void add_dead(const Situation& at, Reasons& reasons, bool moved) {
-    const auto& dead_letter = at.job().queue.empty() ? at.facts.dead_letter : at.job().queue;
+void add_dead(const Situation& at, Reasons& reasons) {
+    const auto& dead_letter = at.facts.dead_letter;
+    const bool moved = !dead_letter.empty();
     const auto* last = at.job().errors.empty() ? nullptr : &at.job().errors.back();
     std::string arguments = "redrive";
     if (moved) arguments += " --dead-letter " + shell_word(dead_letter);
@@ -168,10 +140,9 @@ bool add_finished(const Situation& at, Reasons& reasons) {
             known_facts({{"worker", at.job().worker.value_or("")}})}));
         return true;
     }
-    const bool moved = is_in_dead_letter(at);
-    if (sql::base_state(at.job().state) != JobState::dead && !moved) return false;
+    if (sql::base_state(at.job().state) != JobState::dead) return false;
     add_failed_parents(at, reasons);
-    if (reasons.empty()) add_dead(at, reasons, moved);
+    if (reasons.empty()) add_dead(at, reasons);
     add_rejections(at, reasons);
     add_recorded_decode_error(at, reasons);
     return true;

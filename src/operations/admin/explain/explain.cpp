@@ -576,10 +576,15 @@ void FactGatherer::read_row(const JobTables& tables) {
     const auto row =
         fetch_unless_locked(target.database, sql::select_claim_columns(view.t), {.id = facts_.id});
     if (row.rows() == 0) {
-        facts_.in_dead_letter_table = facts_.job && tables.views().back().is_dead_letter_table;
-        if (!facts_.in_dead_letter_table) facts_.job.reset(); // it may just have finished
+        for (const auto& other : tables.dead_letter_tables()) {
+            if (facts_.job && !read_job_infos(tables, other, {.ids = {facts_.job->id}}, 0).empty())
+                facts_.dead_letter = other.t.table.name();
+        }
+        if (facts_.dead_letter.empty()) facts_.job.reset(); // it may just have finished
         return;
     }
+    if (facts_.job && view.dead_letter_queues.contains(facts_.job->queue))
+        facts_.dead_letter = facts_.job->queue;
     const auto& table = target.table;
     facts_.columns = {
         .passes_filter = as_integer(row.at(0, 0)) == 1,
@@ -684,11 +689,7 @@ void FactGatherer::find_earlier_jobs(const JobTables& tables) {
 
 Explanation gather_and_decide(
     const Source& source, const Id& id, const DoctorOptions& patience, PastRuns past_runs) {
-    JobFacts facts{
-        .id = id,
-        .table = source.described().name(),
-        .dead_letter = source.options().dead_letter,
-        .patience = patience};
+    JobFacts facts{.id = id, .table = source.described().name(), .patience = patience};
     ExplainNotes notes;
     try {
         FactGatherer(source, past_runs, facts, notes).gather();

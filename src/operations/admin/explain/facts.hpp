@@ -60,7 +60,7 @@ struct JobFacts {
     // The question.
     Id id = {};
     std::string table = {};
-    std::string dead_letter = {}; // see AdminOptions
+    std::string dead_letter = {}; // the dead-letter queue or table that has the job
     ClaimStrategy strategy = ClaimStrategy::lease;
     std::string table_filter = {}; // the table's `where`
     bool keeps_done_jobs = false;
@@ -72,7 +72,6 @@ struct JobFacts {
     // The row.
     bool unreadable = false;     // `table_lock` blocks readers, so nothing else is known
     bool has_invalid_id = false; // a row has this id, but stored in a type that rowq cannot use
-    bool in_dead_letter_table = false;
     std::optional<JobInfo> job = {};
     ClaimColumns columns = {};
 

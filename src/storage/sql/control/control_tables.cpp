@@ -110,6 +110,9 @@ std::vector<Migration> ControlSql::migrations() const {
              wakeups_table, {table, "due_us bigint NOT NULL", id,
                              "subjects " + pick("bytea", "blob", "blob") + " NOT NULL",
                              "PRIMARY KEY (table_name, due_us, id)"}),
+         create(
+             dead_letters_table, {table, "name" + key + " NOT NULL", "is_table integer NOT NULL",
+                                  "PRIMARY KEY (table_name, name, is_table)"}),
          fmt::format(
              "INSERT INTO {} (table_name, due_us, id, subjects) SELECT table_name, 1, ticket, {} FROM {}"
              " WHERE ticket > 0{}",
@@ -377,7 +380,7 @@ std::string ControlSql::delete_registration_if_dropped() const {
 
 std::vector<std::string> ControlSql::delete_workflows_if_dropped() const {
     std::vector<std::string> statements;
-    for (const auto table : {waits_table, promises_table, history_table})
+    for (const auto table : {waits_table, promises_table, history_table, dead_letters_table})
         statements.push_back(fmt::format(
             "DELETE FROM {} WHERE table_name = {} AND NOT EXISTS ({})", qualified(table),
             job_table_key(), select_if_exists(relation_)));

@@ -24,6 +24,7 @@ inline constexpr std::string_view limits_table = "rowq_limits";
 inline constexpr std::string_view promises_table = "rowq_promises";
 inline constexpr std::string_view waits_table = "rowq_waits";
 inline constexpr std::string_view wakeups_table = "rowq_wakeups";
+inline constexpr std::string_view dead_letters_table = "rowq_dead_letters";
 
 // The maximum length of a queue's name in the control tables.
 inline constexpr std::size_t max_shared_queue_bytes = 255;

@@ -287,9 +287,9 @@ std::vector<JobScan> choose_scans(
         if (state && !scan.may_hold(*state)) continue;
         auto only = queue;
         const bool unfinished = scan.index != nullptr && scan.may_hold(JobState::running);
-        if (state == JobState::dead && unfinished && !view.dead_letter_queue.empty()) {
-            if (queue && *queue != view.dead_letter_queue) continue;
-            only = view.dead_letter_queue;
+        if (state == JobState::dead && unfinished && !view.dead_letter_queues.empty()) {
+            if (queue && !view.dead_letter_queues.contains(*queue)) continue;
+            if (view.dead_letter_queues.size() == 1) only = *view.dead_letter_queues.begin();
         }
         // The rows of the queue that NULL stands for are in two places.
         if (scan.by_queue && !(scan.key.front().nullable && only == view.t.table.null_queue()))

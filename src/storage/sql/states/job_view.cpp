@@ -29,10 +29,10 @@ Sql is_reported_running(const JobView& view) {
     if (view.running.empty()) return {};
     std::vector<Id> regular, dead_letters;
     for (const auto& job : view.running) {
-        const bool moved = !job.queue.empty() && job.queue == view.dead_letter_queue;
+        const bool moved = view.dead_letter_queues.contains(job.queue);
         (moved ? dead_letters : regular).push_back(job.id);
     }
-    if (view.dead_letter_queue.empty()) return id_among(view.t, regular);
+    if (view.dead_letter_queues.empty()) return id_among(view.t, regular);
     return "CASE WHEN " + is_dead_letter_row(view) + " THEN " + id_among(view.t, dead_letters) +
            " ELSE " + id_among(view.t, regular) + " END";
 }
@@ -193,6 +193,10 @@ Sql select_stored_jobs(const JobView& view, std::string_view from) {
     return "SELECT " + columns + " FROM " + (from.empty() ? t.name : t.dialect.quote_table(from));
 }
 
+Statement select_no_stored_jobs(const TableSql& t, std::string_view from) {
+    return t.statement(select_stored_jobs({t}, from) + " WHERE false");
+}
+
 // IS TRUE keeps this a lookup by id.
 Statement select_marked_jobs(const JobView& view, std::span<const Id> ids) {
     const TableSql& t = view.t;
@@ -260,8 +264,10 @@ Sql job_state(const JobView& view) {
 }
 
 Sql is_dead_letter_row(const JobView& view) {
-    if (view.dead_letter_queue.empty()) return view.is_dead_letter_table ? "true" : "false";
-    return queue_of_job(view.t) + " = " + Sql::value(view.dead_letter_queue);
+    if (view.dead_letter_queues.empty()) return view.is_dead_letter_table ? "true" : "false";
+    std::vector<Sql> names;
+    for (const auto& name : view.dead_letter_queues) names.push_back(Sql::value(name));
+    return queue_of_job(view.t) + " IN (" + separated(names, ", ") + ")";
 }
 
 Sql matches_filter(const JobView& view, const JobFilter& filter) {

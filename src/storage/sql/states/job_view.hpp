@@ -7,6 +7,7 @@
 
 #include <rowq/admin.hpp>
 
+#include <set>
 #include <span>
 
 namespace rowq::detail::sql {
@@ -30,14 +31,14 @@ enum class RowState : std::uint8_t { due, delayed, running, done, dead };
 
 struct JobView {
     TableSql t;
-    std::string dead_letter_queue = {}; // the queue whose queued jobs are dead; empty: none
-    bool is_dead_letter_table = false;  // all queued jobs are dead
+    std::set<std::string> dead_letter_queues = {}; // their queued jobs are dead
+    bool is_dead_letter_table = false;             // all queued jobs are dead
     // The jobs that heartbeats report. They are running if their rows look due.
     std::vector<RunningJob> running = {};
     bool all_failed_as_dead = false; // for retention, which treats cancelled and expired jobs alike
 
     [[nodiscard]] bool has_dead_letters() const noexcept {
-        return is_dead_letter_table || !dead_letter_queue.empty();
+        return is_dead_letter_table || !dead_letter_queues.empty();
     }
 };
 
@@ -66,6 +67,8 @@ struct JobView {
 
 // "SELECT .. FROM ..", for control::read_stored_jobs(). `from`: a dead-letter table to read instead.
 [[nodiscard]] Sql select_stored_jobs(const JobView& view, std::string_view from = {});
+// Selects nothing, but fails unless the user can read jobs from the dead-letter table `from`.
+[[nodiscard]] Statement select_no_stored_jobs(const TableSql& t, std::string_view from);
 // Selects those of the jobs whose transitions may have effects: they have a marker or a wait mark.
 [[nodiscard]] Statement select_marked_jobs(const JobView& view, std::span<const Id> ids);
 

@@ -51,6 +51,7 @@ nav:
           - docs/guides/unique-jobs.md
           - docs/guides/schedules.md
           - docs/guides/expiry.md
+          - docs/guides/death-hooks.md
           - docs/guides/outbox.md
       - Handle jobs:
           - docs/guides/outcomes.md

@@ -35,6 +35,8 @@ struct KindOptions : JobOptions {
     bool is_fallback = false;
     std::vector<std::shared_ptr<Middleware>> middleware;
     HandlerCall call;
+    std::optional<std::string> death_hook_kind;
+    std::string death_hook_queue;
 };
 
 } // namespace rowq::detail

@@ -28,6 +28,18 @@ public:
         options_->names.emplace_back(name);
         return *this;
     }
+    /// Gives this kind a *death hook*: when one of its jobs dies or expires, the same transaction pushes
+    /// a copy of it with the kind `hook_kind`. That job has no hook of its own, and its handler can
+    /// call Death::of(). Not for Kinds::otherwise(). Broker::start() throws if the table cannot have
+    /// hooks; see docs/guides/death-hooks.md.
+    /// @param hook_kind Not empty. Any worker may have its handler.
+    /// @param queue The queue of the hook's job. Default: the one in which the job has died. Required
+    ///   in a strict order, where the dead job would block its hook.
+    Kind& on_death(std::string_view hook_kind, std::string_view queue = {}) {
+        options_->death_hook_kind = hook_kind;
+        options_->death_hook_queue = queue;
+        return *this;
+    }
     /// Adds middleware around this kind's handler, inside that of BrokerOptions::middleware(). Only
     /// Middleware::handle() is called.
     /// @param middleware Not null.

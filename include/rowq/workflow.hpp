@@ -48,6 +48,19 @@ enum class ResultState : std::uint8_t {
 /// Returns the enumerator's name, such as "done".
 [[nodiscard]] ROWQ_API std::string_view to_string(ResultState state) noexcept;
 
+/// What the job of a death hook knows about the job that has died; see Kind::on_death().
+struct Death {
+    Id id = {};                            ///< the dead job's id
+    std::string kind = {};                 ///< its kind
+    std::string queue = {};                ///< the queue in which it has died
+    ResultState state = ResultState::dead; ///< `dead` or `expired`
+    int attempt = 0;        ///< its last attempt; 0 if it has expired, or has died with a parent
+    std::string error = {}; ///< untrusted text of at most 2,000 bytes
+
+    /// Reads the header `rowq_death`. Returns std::nullopt unless the job is that of a death hook.
+    [[nodiscard]] ROWQ_API static std::optional<Death> of(const Delivery& hook);
+};
+
 /// What has become of a job that was pushed with PushOptions::keep_result or into a job group.
 struct JobResult {
     Id id = {};                               ///< the job's id

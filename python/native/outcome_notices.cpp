@@ -9,7 +9,6 @@ namespace {
 // Returns nothing if the event does not end a run, and "" if no hook can be about it.
 std::optional<std::string_view> outcome_of(const Event& event) {
     using enum Event::Kind;
-    if (event.kind == expired) return "expired";
     if (event.kind == lost || event.kind == released) return "";
     if (event.kind != settled) return std::nullopt;
     switch (event.outcome.value_or(drop()).kind()) {
@@ -33,7 +32,6 @@ std::string OutcomeNotices::Notice::json() const {
 void OutcomeNotices::watch(
     const std::string& kind, const std::string& task, const std::vector<std::string>& outcomes) {
     watched_[kind] = {task, outcomes};
-    watched_[""] = {"", {"expired"}}; // the event has no kind if the job was waiting for another
 }
 
 void OutcomeNotices::note_start(const Delivery& job, const std::string& payload) {
@@ -64,7 +62,6 @@ void OutcomeNotices::on(const Event& event) noexcept {
         notice.outcome = *outcome;
     else if (outcome == "succeeded")
         return;
-    if (outcome == "expired") notice.error = "the job missed its deadline";
     notice.id = *event.job_id;
     notice.attempt = event.attempt;
     notice.kind = watched->second.task;

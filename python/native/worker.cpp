@@ -44,7 +44,7 @@ Worker::Worker(std::shared_ptr<Engine> engine, WorkerSettings settings)
             engine_->url(), engine_->broker_options().observer(notices_).grace(settlement_time));
     }
     const auto& config = settings_.plan.config;
-    for (const auto& entry : settings_.plan.subscriptions) subscribe(entry);
+    for (const auto& entry : settings_.plan.subscriptions) subscribe_with_death_hooks(entry);
     for (const auto& entry : config.limits) {
         if (settings_.declares_limits) Admin(*broker_, table).declare_limit(entry.limit);
     }
@@ -69,7 +69,18 @@ Worker::~Worker() {
     if (getpid() == process_) engine_->leave_pool_of(*broker_);
 }
 
-void Worker::subscribe(Config::Subscription entry) {
+// In a strict order, a dead job would block its hook. So the hooks then have a queue of their own.
+void Worker::subscribe_with_death_hooks(Config::Subscription entry) {
+    const auto order = entry.order.value_or(engine_->table().order());
+    if (settings_.death_hooks.empty() || (order != Ordering::key && order != Ordering::queue))
+        return subscribe(entry, "");
+    const auto hook_queue = entry.queue + ".on_death";
+    subscribe(entry, hook_queue);
+    entry.queue = hook_queue;
+    subscribe(entry, std::nullopt);
+}
+
+void Worker::subscribe(Config::Subscription entry, const std::optional<std::string>& hook_queue) {
     TextReceiver::Kinds kinds;
     std::map<std::string, std::string> tasks;
     for (const auto& task : settings_.tasks) tasks.emplace(task.first, task.first);
@@ -80,6 +91,8 @@ void Worker::subscribe(Config::Subscription entry) {
         }
         auto added = kind.apply_to(kinds.add(task.first));
         if (kind.timeout) added.timeout(*kind.timeout, settings_.stuck_after);
+        if (hook_queue && settings_.death_hooks.contains(task.first))
+            added.on_death(settings_.death_hooks.at(task.first), *hook_queue);
     }
     for (const auto& [kind, task] : tasks) {
         if (settings_.hooks.contains(task)) notices_->watch(kind, task, settings_.hooks.at(task));

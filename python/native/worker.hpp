@@ -31,8 +31,9 @@ struct WorkerSettings {
     WorkerPlan plan;
     std::map<std::string, OptionValues> tasks = {}; // by kind
     std::map<std::string, std::vector<std::string>> hooks =
-        {};                                    // the outcomes that have any, by kind
-    std::map<std::string, bool> is_async = {}; // by kind
+        {};                                              // the outcomes that have any, by kind
+    std::map<std::string, std::string> death_hooks = {}; // the hook's kind, by the task's
+    std::map<std::string, bool> is_async = {};           // by kind
     std::vector<Schedule> schedules = {};
     Milliseconds stuck_after = {};
     bool drain = false;
@@ -121,7 +122,8 @@ public:
 private:
     [[nodiscard]] std::unique_lock<std::mutex> locked();
     [[nodiscard]] std::size_t free_slots() const noexcept;
-    void subscribe(Config::Subscription entry);
+    void subscribe_with_death_hooks(Config::Subscription entry);
+    void subscribe(Config::Subscription entry, const std::optional<std::string>& hook_queue);
     [[nodiscard]] std::shared_ptr<Job> take_first();
     void receive();
     void poll_receivers(std::unique_lock<std::mutex>& lock);

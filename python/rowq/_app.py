@@ -42,9 +42,10 @@ CoroutineMiddleware: TypeAlias = Callable[[Delivery], AbstractAsyncContextManage
 Exceptions: TypeAlias = type[BaseException] | tuple[type[BaseException], ...]
 
 _OUTCOMES_OF_HOOKS = {
-    "on_success": ("succeeded",),
-    "on_retry": ("failed",),
-    "on_death": ("dead", "expired"),
+    "on_success": "succeeded",
+    "on_retry": "failed",
+    "on_failure": "dead",
+    "on_death": None,
 }
 
 
@@ -58,6 +59,7 @@ class TaskOptions(KindOptions, total=False):
     codec: Codec
     on_success: Hook
     on_retry: Hook
+    on_failure: Hook
     on_death: Hook
 
 
@@ -144,7 +146,7 @@ class App:
         - `queue`, `priority`, `keep_result`, `expires`: the defaults of these `PushOptions`.
         - `retry_on`: the exceptions to retry. Others, except rowq's own database errors, make
           the job dead. Default: all.
-        - `on_success`, `on_retry`, `on_death`: hooks like those of the app, for this task alone.
+        - `on_success`, `on_retry`, `on_failure`, `on_death`: hooks for this task alone.
         - `codec`: replaces that of the app.
         - the [options of kinds](options.md#kinds), such as `max_attempts`, `backoff`
           and `timeout`.
@@ -345,8 +347,12 @@ class App:
         """Likewise after an exception or a timeout, if the job will be retried."""
         return self._add_hook("on_retry", hook)
 
+    def on_failure(self, hook: Hook) -> Hook:
+        """Likewise after the last attempt. It gets the exception, but a crash can lose it."""
+        return self._add_hook("on_failure", hook)
+
     def on_death(self, hook: Hook) -> Hook:
-        """Likewise after a job has died of an exception, a timeout or crashes, or has expired."""
+        """Calls `hook` in a [job of its own](../guides/death-hooks.md) if a job dies or expires."""
         return self._add_hook("on_death", hook)
 
     def on_worker_start(self, hook: Callable[[], R]) -> Callable[[], R]:

@@ -1,7 +1,8 @@
 """Calls the application's hooks once the outcome of a job has committed.
 
 A task's thread cannot know that outcome: the claim may be lost, or the result too large. And a job
-that expires, or has crashed too often, reaches no task at all. So hooks follow the engine's events.
+that has crashed too often reaches no task at all. So hooks follow the engine's events. A death hook
+must not be lost, so it is a job, which the engine pushes.
 """
 
 import contextlib
@@ -12,8 +13,11 @@ from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from . import _native
+from ._codec import Codec
 from ._connector import Client, logger
+from ._delivery import current
 from ._errors import ArgumentError, Error
+from ._signature import TaskSignature
 from ._tasks import Task
 from ._values import Id
 
@@ -25,7 +29,7 @@ class JobEvent:
     - `outcome`: "succeeded", "failed" if the job will be retried, "dead" or "expired".
     - `arguments`: by name. Empty if they cannot be decoded, or the job's row is gone.
     - `value`, `exception`: what the task has returned or raised, if it did so in this process.
-      A timeout is a `TimeoutError`.
+      A timeout is a `TimeoutError`. A death hook gets neither.
     - `error`: describes any failure, also a crash.
     """
 
@@ -46,7 +50,7 @@ Hook: TypeAlias = Callable[[JobEvent], object]
 @dataclass(frozen=True)
 class DeclaredHook:
     function: Hook
-    outcomes: tuple[str, ...]
+    outcome: str | None  # that of its notices; None for a death hook
     kind: str | None  # None: all
 
 
@@ -66,9 +70,17 @@ class HookRunner:
         self._wait_for = wait_for
         self._endings: dict[tuple[Id, int], tuple[object, BaseException | None]] = {}
         self.watched = {  # the outcomes that have hooks, by kind
-            kind: [outcome for one in own for outcome in one.outcomes]
+            kind: outcomes
             for kind, task in tasks.items()
-            if (own := self._hooks_of(task))
+            if (outcomes := [one.outcome for one in self._hooks_of(task) if one.outcome])
+        }
+
+    def tasks_for_deaths(self) -> dict[str, Task[..., Any]]:
+        """Returns the task that calls the death hooks, for each kind that has any."""
+        return {
+            kind: self._task_for_death(kind, task)
+            for kind, task in self._tasks.items()
+            if any(one.outcome is None for one in self._hooks_of(task))
         }
 
     def remember(self, job: _native.Job, value: object, error: BaseException | None) -> None:
@@ -93,29 +105,59 @@ class HookRunner:
     def _hooks_of(self, task: Task[..., Any]) -> list[DeclaredHook]:
         return [one for one in self._hooks if one.kind in (None, task.kind)]
 
+    def _task_for_death(self, kind: str, dead: Task[..., Any]) -> Task[..., Any]:
+        def call_hooks(payload: bytes) -> None:
+            death = current.get().headers["rowq_death"]
+            event = JobEvent(
+                id=death["id"],
+                kind=dead.kind,
+                queue=death["queue"],
+                attempt=death["attempt"],
+                outcome=death["state"],
+                arguments=_arguments_if_valid(dead, payload),
+                value=None,
+                exception=None,
+                error=death["error"],
+            )
+            for hook in self._hooks_of(dead):
+                if hook.outcome is None:
+                    self._call(hook, event)
+
+        task = Task(dead._publisher, call_hooks, f"rowq.on_death:{kind}", Codec())
+        task._signature = _RawPayload(task.kind, call_hooks, Codec())
+        return task
+
+    def _call(self, hook: DeclaredHook, event: JobEvent) -> None:
+        with self._client.connector.around_hook():
+            if inspect.isawaitable(pending := hook.function(event)):
+                self._wait_for(pending)
+
     def _deliver(self, notice: dict[str, Any]) -> None:
         value, exception = self._endings.pop((notice["id"], notice["attempt"]), (None, None))
         payload = notice.pop("payload").encode()
-        if not payload and notice["outcome"] in ("dead", "expired"):  # it has not started here
+        if not payload and notice["outcome"] == "dead":  # it has not started here
             with contextlib.suppress(Error):
                 if row := self._client.engine().show(notice["id"]):
-                    notice.update(kind=notice["kind"] or row[2], queue=notice["queue"] or row[3])
                     payload = row[6]
         if (task := self._tasks.get(notice["kind"])) is None:
             return
         for hook in self._hooks_of(task):
-            if notice["outcome"] not in hook.outcomes:
+            if notice["outcome"] != hook.outcome:
                 continue
             try:
-                with self._client.connector.around_hook():
+                with self._client.connector.around_hook():  # a codec may use a connection
                     arguments = _arguments_if_valid(task, payload)
-                    event = JobEvent(
-                        **notice, arguments=arguments, value=value, exception=exception
-                    )
-                    if inspect.isawaitable(pending := hook.function(event)):
-                        self._wait_for(pending)
+                event = JobEvent(**notice, arguments=arguments, value=value, exception=exception)
+                self._call(hook, event)
             except Exception:
                 logger.exception("a hook for job %s (%s) has raised", notice["id"], task.kind)
+
+
+class _RawPayload(TaskSignature):
+    """A job may have died because its payload cannot be decoded, and its hook must still run."""
+
+    def call(self, payload: bytes) -> Any:
+        return self._function(payload)
 
 
 def _arguments_if_valid(task: Task[..., Any], payload: bytes) -> dict[str, Any]:

@@ -154,6 +154,10 @@ class Worker:
         if self._hooks.watched:
             task = Task(app._publisher, self._hooks.take_over, _native.hook_kind, Codec())
             self._handlers[task.kind] = Handler(task, False, Exception, {})
+        options["death_hooks"] = {}
+        for kind, hook_task in self._hooks.tasks_for_deaths().items():
+            options["death_hooks"][kind] = hook_task.kind
+            self._handlers[hook_task.kind] = Handler(hook_task, False, BaseException, {})
         options["is_async"] = {kind: one.is_async for kind, one in self._handlers.items()}
         tasks = {kind: one.policy for kind, one in self._handlers.items()}
         schedules = list(app._schedules.values())

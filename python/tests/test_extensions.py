@@ -69,7 +69,7 @@ def test_a_connector_supplies_the_transaction(url):
 
 def record_events(app):
     events = []
-    for add in (app.on_success, app.on_retry, app.on_death):
+    for add in (app.on_success, app.on_retry, app.on_failure):
         add(events.append)
     return events
 
@@ -91,24 +91,52 @@ def test_hooks_report_what_was_committed(app):
 
     app.push_many(work.prepare(how, id) for how in ("return", "raise", "large"))
     hang.push("hang", id)
-    work.using(expires=0.001).push("expire", id)
-    parent = app.external("elsewhere", queue="other").using(keep_result=True).push()
-    work.using(expires=0.001, after=[parent]).push("wait", id)
     with rowq.Worker(app):
-        eventually(lambda: len(events) >= 7)
+        eventually(lambda: len(events) >= 5)
     assert sorted(
         (one.arguments["how"], one.outcome, type(one.exception).__name__) for one in events
     ) == [
-        ("expire", "expired", "NoneType"),
         ("hang", "dead", "TimeoutError"),
         ("large", "dead", "DeadLetter"),
         ("raise", "dead", "KeyError"),
         ("raise", "failed", "KeyError"),
         ("return", "succeeded", "NoneType"),
-        ("wait", "expired", "NoneType"),
     ]
     assert all(one.arguments["id"] == id for one in events)
     assert [one.value for one in events if not one.error] == ["return"]
+
+
+@on("sqlite", "postgres", "mysql", "mariadb")
+def test_death_hooks_run_for_jobs_that_another_service_has_ended(app):
+    deaths = []
+
+    @app.task(on_death=deaths.append)
+    def send(number: int): ...
+
+    drain(app)
+    other = rowq.App()
+    other.task(lambda: None, kind="other", queue="other")
+    app.push_many(send.using(expires=0.001).prepare(number) for number in range(30))
+    with contextlib.closing(other), rowq.Worker(other):
+        eventually(lambda: len(list(app.jobs.list(state="expired"))) == 30)
+    drain(app)
+    assert sorted(one.arguments["number"] for one in deaths) == list(range(30))
+    assert {(one.kind, one.outcome) for one in deaths} == {(send.kind, "expired")}
+
+
+def test_a_death_hook_is_retried_and_passes_the_dead_job_of_a_strict_order(app):
+    app.queue("default", order="queue", backoff=(0, 0))
+    calls = []
+
+    @app.on_death
+    def report(event):
+        calls.append((event.id, event.attempt, "ZeroDivisionError" in event.error))
+        assert len(calls) == 2
+
+    job = app.task(lambda: 1 / 0, max_attempts=1).push()
+    with rowq.Worker(app):
+        eventually(lambda: len(calls) == 2)
+    assert calls == [(job.id, 1, True)] * 2
 
 
 def test_a_hook_that_outlasts_its_worker_is_called_by_the_next(app):

@@ -49,7 +49,7 @@ def test_a_timeout_ends_what_a_thread_does_and_lets_it_clean_up(app):
     }
     cleaned, deaths = [], []
 
-    @app.task(timeout=0.5, max_attempts=1, on_death=deaths.append)
+    @app.task(timeout=0.5, max_attempts=1, on_failure=deaths.append)
     def task(way):
         try:
             ways[way]()

@@ -1,6 +1,9 @@
 // How jobs end: deadlines, dead letters and death hooks, and the clock and the identity that they go by.
 #include "contract/workflow_fixture.hpp"
 
+#include <mutex>
+#include <set>
+
 namespace rowq::test { namespace {
 
 class Endings : public WorkflowFixture {
@@ -121,7 +124,7 @@ TEST_P(StoredDeadLetters, are_known_to_all_readers_after_their_workers_have_gone
         kill_job_in("q", destination);
         expect_dead(ids);
     }
-    EXPECT_EQ(admin().errors().groups.size(), 1U);
+    EXPECT_EQ(admin().error_groups().size(), 1U);
     EXPECT_EQ(admin().redrive({}), 2);
     EXPECT_EQ(rows("jobs WHERE queue = 'q'"), 2);
 }
@@ -139,6 +142,133 @@ TEST_P(StoredDeadLetters, include_tables_unless_they_are_dropped_or_shared) {
     expect_dead({2});
     session().run("INSERT INTO rowq_dead_letters VALUES ('other', 'dead2', 1)");
     expect_dead({});
+}
+
+class DeathHooks : public Endings {
+protected:
+    // Jobs of the kind "import" die. Their hooks say what they have seen.
+    Kinds importing(Text hook_queue = "") {
+        Kinds kinds;
+        kinds.add("import", [](Text) { throw JobFailure("no file", dead_letter()); })
+            .on_death("failed", hook_queue);
+        kinds.add("failed", [this](Text job, const Delivery& hook) {
+            const auto death = Death::of(hook).value();
+            const std::lock_guard lock(mutex_);
+            seen_.insert(fmt::format(
+                "{} {} {} {} {}: {}", rowq::to_string(death.id), death.kind, job,
+                rowq::to_string(death.state), death.attempt, death.error));
+        });
+        return kinds;
+    }
+    void expect_hooks(const std::multiset<std::string>& expected) {
+        EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, expected.size()))
+            << recorder->troubles();
+        workers.reset();
+        EXPECT_EQ(seen_, expected);
+        EXPECT_EQ(rows("jobs WHERE kind = 'failed'"), 0);
+    }
+    void serve_another_queue() {
+        workers.emplace(broker()).subscribe(table, "other", [](Text) {});
+        workers->start();
+    }
+
+private:
+    std::mutex mutex_;
+    std::multiset<std::string> seen_;
+};
+ROWQ_EVERY_CASE(DeathHooks);
+
+TEST_P(DeathHooks, follow_a_failure_an_expiry_and_a_failed_parent_but_no_cancel) {
+    const auto parent = push("a", {.kind = "import"});
+    push("b", {.kind = "import", .after = {parent}});
+    push("c", {.kind = "import", .expires = 1h});
+    admin().cancel(push("d", {.kind = "import"}));
+    publisher->push("plain", {.kind = "import"});
+    pass_deadlines();
+    work(importing());
+    expect_hooks(
+        {"1 import a dead 1: no file", "2 import b dead 0: its parent job 1 is dead",
+         "3 import c expired 0: expired before it started", "5 import plain dead 1: no file"});
+    EXPECT_EQ(
+        rows("rowq_history WHERE job_id = '2' AND outcome = 'dead' AND error LIKE 'its parent%'"),
+        1);
+}
+
+TEST_P(DeathHooks, commit_with_the_death_or_not_at_all) {
+    session().run(
+        sqlite()
+            ? "CREATE TRIGGER no_hooks BEFORE INSERT ON jobs WHEN NEW.kind = 'failed' BEGIN SELECT RAISE(ABORT, 'no'); END"
+            : "ALTER TABLE jobs ADD CONSTRAINT no_hooks CHECK (kind <> 'failed')");
+    publisher->push("a", {.kind = "import"});
+    work(importing());
+    ASSERT_TRUE(eventually_reported(Event::Kind::error));
+    workers.reset();
+    EXPECT_EQ(rows("jobs WHERE failed_at IS NULL"), 1);
+}
+
+using StoredDeathHooks = DeathHooks;
+ROWQ_CASES(StoredDeathHooks, cases_of(ClaimStrategy::lease));
+
+TEST_P(StoredDeathHooks, are_pushed_by_another_service_with_the_columns_of_their_own) {
+    session().run("ALTER TABLE jobs ADD tenant integer");
+    const auto standard = table;
+    use(table.header_column("tenant"));
+    work(importing());
+    workers.reset();
+    const auto ids = push_numbers(
+        30, {.kind = "import",
+             .priority = 3,
+             .headers = R"({"tenant": 7, "user": "ann"})",
+             .keep_result = 1h,
+             .expires = 1ms});
+    use(standard);
+    serve_another_queue();
+    for (const auto& result : results_of(ids)) ASSERT_EQ(result.state, expired);
+    EXPECT_EQ(
+        rows("jobs WHERE kind = 'failed' AND queue = 'q' AND tenant = 7 AND priority = 3"), 30);
+    const auto headers = session().one("SELECT headers FROM jobs WHERE kind = 'failed' LIMIT 1");
+    EXPECT_NE(headers.find("ann"), std::string::npos);
+    EXPECT_EQ(headers.find("rowq_workflow"), std::string::npos);
+}
+
+TEST_P(StoredDeathHooks, are_withdrawn_by_a_worker_that_has_the_kind_without_one) {
+    work(importing());
+    Kinds kinds;
+    kinds.add("import", [](Text) {});
+    work(kinds);
+    serve_another_queue();
+    EXPECT_EQ(client->result(push("", {.kind = "import", .expires = 1ms}), soon).state, expired);
+    EXPECT_EQ(rows("jobs"), 1);
+}
+
+TEST_P(StoredDeathHooks, have_no_hook_of_their_own) {
+    Kinds kinds;
+    kinds.add("ping", [](Text) { return dead_letter(); }).on_death("pong");
+    kinds.add("pong", [](Text) { return dead_letter(); }).on_death("ping");
+    publisher->push("", {.kind = "ping"});
+    work(kinds);
+    ASSERT_TRUE(eventually_reported(Event::Kind::settled, 2));
+    EXPECT_EQ(rows("jobs"), 2);
+}
+
+TEST_P(StoredDeathHooks, stay_out_of_the_dead_letter_queue) {
+    publisher->push("a", {.kind = "import"});
+    workers.emplace(broker()).subscribe(table, "q", importing()).dead_letter("dead");
+    workers->start();
+    expect_hooks({"1 import a dead 1: no file"});
+}
+
+TEST_P(StoredDeathHooks, are_refused_where_they_could_not_run) {
+    use(create_standard_table(*console, {.name = "ordered", .order = Ordering::key}));
+    expect_error(ErrorCode::invalid_config, "another queue", [&] { work(importing()); });
+    publisher->push("a", {.kind = "import", .partition_key = "k"});
+    work(importing("hooks"));
+    ASSERT_TRUE(eventually_reported(Event::Kind::settled));
+    EXPECT_EQ(rows("ordered WHERE queue = 'hooks' AND partition_key = 'k'"), 1);
+    workers.reset();
+    session().run(
+        "DELETE FROM ordered; CREATE UNIQUE INDEX one_per_key ON ordered (partition_key)");
+    expect_error(ErrorCode::invalid_config, "unique index", [&] { work(importing("hooks")); });
 }
 
 }} // namespace rowq::test

@@ -87,6 +87,8 @@ class Registry:
         if runner is None or runner.task.module_path != path:
             runner = Runner(self.app, self.alias, task)
         runner.task = task
+        if options.get("expires"):
+            options["on_death"] = runner.announce_expiry
         added: rowq.Task[..., Any] = self.app.task(
             runner.arun if inspect.iscoroutinefunction(task.func) else runner.run,
             kind=kind,
@@ -94,7 +96,7 @@ class Registry:
             queue=runner.valid_queue(task.queue_name),
             codec=RecordCodec(),
             on_success=runner.announce_end,
-            on_death=runner.announce_end,
+            on_failure=runner.announce_end,
             **options,
         )
         self._runners |= dict.fromkeys([kind, *aliases], runner)

@@ -46,6 +46,11 @@ class Runner:
         else:
             signals.task_finished.send_robust(sender, task_result=result)
 
+    def announce_expiry(self, event: rowq.JobEvent) -> None:
+        """A death hook, because any worker of the table may expire the job."""
+        if event.outcome == "expired":
+            self.announce_end(event)
+
     def result(self, id: object, record: Record, status: Any) -> Any:
         task = self.task.using(
             backend=self.alias,

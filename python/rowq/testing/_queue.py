@@ -67,7 +67,7 @@ class TestQueue:
         app.run_middleware(self._refuse_rolled_back)
         app.run_middleware(self._check_steps)
         app.on_retry(self._note_error)
-        app.on_death(self._note_error)
+        app.on_failure(self._note_error)
         return self
 
     def __exit__(self, *_: object) -> None:

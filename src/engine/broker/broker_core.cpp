@@ -293,7 +293,7 @@ void BrokerCore::start() {
     const std::lock_guard lock(mutex_);
     consume::SharedPools pools;
     auto opened = open_all(pools);
-    component_->declare(subscriptions_);
+    component_->declare(options_.use_control_tables);
     open_services(opened);
     consumers_ = std::move(opened);
     router_.emplace(runtime_, *database_, *options_.observer, consumers_, *notifier_);

@@ -43,8 +43,8 @@ public:
     virtual void record_in(const TableSpec& table, std::shared_ptr<history::Recorder> recorder) = 0;
     [[nodiscard]] virtual consume::ReadRenewedAttempts renewed_attempts_in(
         const TableSpec& table) = 0;
-    // Called when the broker starts, before any claim. An Error fails the start.
-    virtual void declare(const std::deque<consume::SubscriptionConfig>& subscriptions) = 0;
+    // Stores what other processes must know about the subscriptions. An Error fails the broker's start.
+    virtual void declare(bool uses_control_tables) = 0;
     virtual void replay_after_steps(bool enabled) = 0; // see TestBroker; thread safe
     // The broker starts these with its own, and stops them after the last settlement.
     [[nodiscard]] virtual std::vector<runtime::Service*> services() = 0;

@@ -30,7 +30,9 @@ std::vector<StoredJob> read_stored_jobs(const sql::TableSql& t, const db::Result
              .incarnation =
                  text(4).empty() ? "" : fmt::format("{:x}", claim::lock_number({text(4)})),
              .error = text(5),
-             .ordered_key = text(6)});
+             .ordered_key = text(6),
+             .kind = text(8),
+             .headers = text(7)});
     }
     return jobs;
 }

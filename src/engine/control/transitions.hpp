@@ -23,6 +23,8 @@ struct StoredJob {
     std::string incarnation = {}; // tells the job from others that have had its id
     std::string error = {};
     std::string ordered_key = {}; // the partition key, if the table is ordered by it
+    std::string kind = {};
+    std::string headers = {}; // read only if they have a marker
 };
 
 // Decodes a result of sql::select_stored_jobs().

@@ -1,6 +1,7 @@
 #include "features/workflow/effects.hpp"
 
 #include "engine/control/shared_state.hpp"
+#include "features/workflow/death_hooks.hpp"
 #include "features/workflow/wakeups.hpp"
 #include "storage/sql/workflow/job_groups.hpp"
 #include "storage/sql/workflow/waits.hpp"
@@ -72,6 +73,13 @@ void add_event_effects(
     const auto& sql = store.statements();
     const auto& wanted = transition->effects;
     const auto key = rowq::to_string(job.id);
+    if (wanted.pushes_death_hook && details.death_hook != nullptr && !is_death_hook(job.headers)) {
+        const Death death{
+            job.id,          job.kind,
+            job.queue,       wanted.result.value(),
+            details.attempt, fixed_error(*transition).value_or(details.value.value_or(""))};
+        effects.push_back(push_death_hook(store, *details.death_hook, death, job.headers));
+    }
     if (wanted.result && job.marker.keep_result)
         add_result(store, *transition, job, std::move(details), effects);
     if (wanted.ends_waits)

@@ -3,13 +3,16 @@
 #pragma once
 
 #include "features/workflow/store.hpp"
+#include "storage/sql/control/death_rules.hpp"
 
 namespace rowq::detail::workflow {
 
-// What only the cause of an event knows. See the members of Promise.
+// What only the cause of an event knows. For `value` and `note`, see Promise.
 struct EventDetails {
     std::optional<std::string> value = {};
     std::string note = {};
+    const sql::DeathHook* death_hook = nullptr; // that of the job's kind
+    int attempt = 0;                            // see Death
 };
 
 // `job` is as it was before the event. Adds nothing if its state does not allow the event.

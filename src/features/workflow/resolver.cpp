@@ -81,15 +81,20 @@ bool Resolver::is_usable(Time now) try {
     return false;
 }
 
-void Resolver::declare(control::DeathRules rules) {
+void Resolver::declare(control::DeathRules rules, bool uses_control_tables) {
     unstored_rules_ = std::move(rules);
-    attempt(storing_rules, [&] { store_rules(); });
+    if (!unstored_rules_.hooks.empty())
+        store_rules();
+    else if (uses_control_tables)
+        attempt(storing_rules, [&] { store_rules(); });
 }
 
 void Resolver::store_rules() {
     const auto database = store_->database();
     control::Schema schema(*database, store_->described().name(), 500ms);
     if (unstored_rules_.store(schema)) unstored_rules_ = {};
+    if (!unstored_rules_.hooks.empty())
+        schema.require(control::TableAccess::missing, "on_death", "");
 }
 
 // Claims report outages and locks, so this stays silent about them.
@@ -258,7 +263,7 @@ void Resolver::report(const WakePass& pass) {
     history::write_rest_later(pass.records());
     pass.wake_queues();
     const auto& table = store_->described().name();
-    for (const auto& [job, event] : pass.changes()) {
+    for (const auto& [job, event, reason] : pass.changes()) {
         if (event == lifecycle::Event::expire)
             callbacks_.report(
                 {.kind = Event::Kind::expired,

@@ -29,8 +29,9 @@ public:
         const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
         std::shared_ptr<Store> store, Callbacks callbacks);
 
-    // Call before the services start. If the rules cannot be stored now, each poll tries again.
-    void declare(control::DeathRules rules);
+    // Call before the services start. Throws Error if death hooks cannot be stored now. For the other
+    // rules, each poll tries again.
+    void declare(control::DeathRules rules, bool uses_control_tables);
     [[nodiscard]] std::array<runtime::Service*, 2> services() { return {&resolving_, &pruning_}; }
 
     // Call after committing a wake-up. `timeout`: that of a wait that has just begun.

@@ -1,5 +1,6 @@
 #include "features/workflow/run.hpp"
 
+#include "features/workflow/death_hooks.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/workflow/waits.hpp"
 
@@ -33,9 +34,14 @@ Run::Run(
       id(job.id),
       marker(std::move(found)),
       row_{id, lifecycle::State::running, job.queue, marker},
+      death_hook_(find_death_hook(context->death_hooks, job.queue, job.kind)),
       attempt_(job.attempt),
       due_at_(job.due_at),
-      expires_(policy.expires) {}
+      expires_(is_death_hook(job.headers) ? std::nullopt : policy.expires) {
+    if (death_hook_ == nullptr) return;
+    row_.kind = job.kind;
+    row_.headers = job.headers;
+}
 
 void Run::prepare() try {
     if (failure_) throw Error(*failure_);
@@ -100,6 +106,9 @@ void Run::add_effects(const consume::Decision& decision, Effects& effects) noexc
     if (event == ack) details = std::move(result_);
     if (event == die)
         details = {decision.failure ? decision.failure->last_error : "", context->dead_letter};
+    if (event == die && decision.failure)
+        details.attempt = static_cast<int>(decision.failure->attempt);
+    details.death_hook = death_hook_;
     add_event_effects(store, event, row_, effects, std::move(details));
 
     if (event == wait) add_waits(effects);
@@ -118,6 +127,9 @@ void Run::add_waits(Effects& effects) {
 }
 
 void Run::committed(const consume::Decision& decision) noexcept {
+    if (death_hook_ != nullptr &&
+        lifecycle::find(row_.state, decision.event())->effects.pushes_death_hook)
+        store.wake(death_hook_->queue.empty() ? row_.queue : death_hook_->queue);
     if (decision.event() == lifecycle::Event::wait) {
         for (const auto& wait : gate.waits()) context->resolver->notify(wait.until);
     } else if (marker.keep_result && lifecycle::has_effects(decision.event())) {

@@ -36,6 +36,7 @@ struct RunContext {
     std::shared_ptr<Store> store;
     std::shared_ptr<Resolver> resolver;
     std::string dead_letter;
+    control::DeathHooks death_hooks;
     bool has_batches;
     // Makes room in the pool for a step's transaction, for as long as the result exists.
     std::function<std::shared_ptr<void>()> reserve_connection;
@@ -87,10 +88,12 @@ private:
     [[nodiscard]] std::optional<Timestamp> read_deadline();
     void add_waits(Effects& effects);
 
-    StoredJob row_; // prepare() may add the incarnation
+    StoredJob row_;                          // prepare() may add the incarnation
+    const sql::DeathHook* const death_hook_; // may be null
     const int attempt_;
     const std::optional<Timestamp> due_at_;
-    const std::optional<std::chrono::milliseconds> expires_; // the worker's setting
+    const std::optional<std::chrono::milliseconds>
+        expires_; // the worker's setting; no death hook expires
 
     // Set by prepare(), before the handler runs.
     bool prepared_ = false;

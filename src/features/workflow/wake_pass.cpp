@@ -1,5 +1,6 @@
 #include "features/workflow/wake_pass.hpp"
 
+#include "features/workflow/death_hooks.hpp"
 #include "features/workflow/effects.hpp"
 #include "features/workflow/wakeups.hpp"
 #include "storage/sql/claims/settlement.hpp"
@@ -135,8 +136,8 @@ WakePass::Plan WakePass::plan(const Names& jobs) {
     for (auto& [key, its] : waits) {
         auto verdict = judge(its, outcomes_, now_);
         // Another worker may see the job, or have the description that is needed to let it fail.
-        const bool can_fail =
-            store_.described().has_dead_state() && sql_.table().has(Role::headers);
+        const bool can_fail = actor_ == Actor::worker && store_.described().has_dead_state() &&
+                              sql_.table().has(Role::headers);
         if (!rows.contains(key) || (verdict.kind == Verdict::Kind::failed && !can_fail)) {
             if (verdict.kind != Verdict::Kind::waits) skip(key);
             continue;
@@ -233,13 +234,23 @@ void WakePass::apply(const Plan& planned) {
         else if (expires || versions.contains({key, one.waits.front().version}))
             change(job->second, one);
     }
-    std::vector<Id> expired;
+    if (store_.recorder) record_endings();
+}
+
+void WakePass::record_endings() {
+    std::map<lifecycle::Event, std::vector<Id>> by_event;
+    std::map<Id, std::string> reasons;
     for (const auto& one : changes_) {
-        if (one.event == lifecycle::Event::expire) expired.push_back(one.job.id);
+        by_event[one.event].push_back(one.job.id);
+        reasons[one.job.id] = one.reason;
     }
-    if (store_.recorder)
-        records_ = store_.recorder->records_of(
-            *in_, sql_.table(), lifecycle::Event::expire, expired, {.now = now_});
+    for (const auto& [event, ids] : by_event) {
+        for (auto& record :
+             store_.recorder->records_of(*in_, sql_.table(), event, ids, {.now = now_})) {
+            record->run.error = reasons[record->run.job];
+            records_.push_back(std::move(record));
+        }
+    }
 }
 
 // Returns the jobs to expire that no worker holds, and whose deadline still applies.
@@ -268,6 +279,13 @@ void WakePass::change(const StoredJob& job, const Planned& planned) {
     query::Inputs inputs{.id = job.id};
     EventDetails details;
     std::shared_ptr<const query::Failure> failure;
+    if (transition->effects.pushes_death_hook) {
+        if (!death_hooks_)
+            death_hooks_ =
+                control::read_death_hooks(reader_.read(sql::select_death_hooks(sql_.control())));
+        if (!can_honour(*death_hooks_, t.table, job.queue)) return skip(rowq::to_string(job.id));
+        details.death_hook = find_death_hook(*death_hooks_, job.queue, job.kind);
+    }
     if (lifecycle::has_ended(next)) {
         failure = query::failure_record(
             t.table, sql::failure_limits(t),
@@ -279,7 +297,7 @@ void WakePass::change(const StoredJob& job, const Planned& planned) {
     }
     effects_.push_back(store_.bound(sql::change_job(sql_, next), std::move(inputs)));
     add_event_effects(store_, planned.event, job, effects_, std::move(details));
-    changes_.push_back({job, planned.event});
+    changes_.push_back({job, planned.event, planned.reason});
 }
 
 void WakePass::skip(const std::string& job, std::chrono::seconds delay) {

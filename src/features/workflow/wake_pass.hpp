@@ -6,6 +6,7 @@
 #pragma once
 
 #include "engine/control/claim_guard.hpp"
+#include "engine/control/death_rules.hpp"
 #include "features/workflow/reader.hpp"
 
 namespace rowq::detail::workflow {
@@ -22,7 +23,7 @@ struct Verdict {
 // Keep it until the transaction has ended, because it may hold file locks. Not thread safe.
 class WakePass {
 public:
-    // Only a worker expires jobs, since another process may not know how they are claimed.
+    // Only a worker ends jobs. Another process may not know how they are claimed, and writes no history.
     enum class Actor : std::uint8_t { worker, client };
 
     // Without a transaction, resolve() must not be called.
@@ -39,6 +40,7 @@ public:
     struct Change {
         StoredJob job;
         lifecycle::Event event;
+        std::string reason = {}; // why it has failed with a parent
     };
     [[nodiscard]] const std::vector<Change>& changes() const noexcept { return changes_; }
     // They must commit with the statements of resolve(). Only a worker has any.
@@ -65,6 +67,7 @@ private:
     void apply(const Plan& planned);
     [[nodiscard]] std::set<std::string> confirm_expiries(const Plan& planned, StoredJobs locked);
     void change(const StoredJob& job, const Planned& planned);
+    void record_endings();
     void skip(const std::string& job, std::chrono::seconds delay = {});
 
     Store& store_;
@@ -77,6 +80,7 @@ private:
     std::set<std::string> deadlines_; // the jobs whose wake-up has the deadline_prefix
     std::map<std::string, bool> complete_groups_;
     std::optional<control::ClaimGuard> guard_;
+    std::optional<control::DeathHooks> death_hooks_; // read for the first job that ends
     Effects effects_;
     history::Records records_;
     std::vector<Change> changes_;

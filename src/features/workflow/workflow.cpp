@@ -1,6 +1,7 @@
 // The broker's workflow component, and the public classes of <rowq/workflow.hpp>.
 #include "features/workflow/workflow.hpp"
 
+#include "features/workflow/death_hooks.hpp"
 #include "features/workflow/signals.hpp"
 #include "features/workflow/step_functions.hpp"
 #include "features/workflow/waits.hpp"
@@ -57,18 +58,36 @@ void require_deadlines(Store& store) {
             "`expires` counts from when a job's first attempt was due: describe an attempt column, or set the deadline in the push");
 }
 
+// Broker::check() may have added the subscription before.
+void add_death_rules(
+    const consume::SubscriptionConfig& config, const control::DeathHooks& hooks,
+    control::DeathRules& rules) {
+    const auto& dead_letter = config.options->dead_letter;
+    if (!dead_letter.empty() &&
+        std::ranges::count(rules.dead_letters, dead_letter, &sql::DeadLetter::name) == 0)
+        rules.dead_letters.push_back({dead_letter, !config.table.moves_dead_letters_to_queue()});
+    rules.hooks.insert(hooks.begin(), hooks.end());
+    for (const auto& kind : config.handler.kinds) {
+        for (const auto& name : kind.names) {
+            if (!kind.death_hook_kind) rules.kinds_without_hook.insert({config.queue, name});
+        }
+    }
+}
+
 class Workflows final : public broker::Component {
 public:
     explicit Workflows(BrokerCore& core) : core_(core) {}
     ~Workflows() override { connections_->detach(); }
 
     consume::Attach attach_to(const consume::SubscriptionConfig& config) override {
-        const auto& table = table_for(config.table);
+        auto& table = table_for(config.table);
         const auto& dead_letter = config.options->dead_letter;
         const auto context = std::make_shared<const RunContext>(RunContext{
-            table.store, table.resolver, dead_letter, bool(config.handler.call_batch),
+            table.store, table.resolver, dead_letter, death_hooks_of(*table.store, config),
+            bool(config.handler.call_batch),
             [connections = connections_] { return connections->reserve(); },
             std::make_shared<TestReplays>(replays_)});
+        add_death_rules(config, context->death_hooks, table.rules);
         if (config.policies.has_deadlines()) require_deadlines(*table.store);
         return [context, policies = &config.policies](
                    Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
@@ -77,7 +96,10 @@ public:
             if (marker && !marker->table.empty() &&
                 marker->table != sql::lower(context->store->described().relation()))
                 marker->expires_at.reset();
-            if (!marker && (policy.expires || context->replays->covers(job.id))) marker.emplace();
+            const bool has_hook =
+                find_death_hook(context->death_hooks, job.queue, job.kind) != nullptr;
+            if (!marker && (policy.expires || has_hook || context->replays->covers(job.id)))
+                marker.emplace();
             return marker ? std::make_shared<Run>(context, job, std::move(*marker), policy)
                           : nullptr;
         };
@@ -89,17 +111,9 @@ public:
         };
     }
 
-    void declare(const std::deque<consume::SubscriptionConfig>& subscriptions) override {
-        std::map<Resolver*, control::DeathRules> all;
-        for (const auto& config : subscriptions) {
-            auto& rules = all[table_for(config.table).resolver.get()];
-            const auto& dead_letter = config.options->dead_letter;
-            if (!dead_letter.empty() &&
-                std::ranges::count(rules.dead_letters, dead_letter, &sql::DeadLetter::name) == 0)
-                rules.dead_letters.push_back(
-                    {dead_letter, !config.table.moves_dead_letters_to_queue()});
-        }
-        for (auto& [resolver, rules] : all) resolver->declare(std::move(rules));
+    void declare(bool uses_control_tables) override {
+        for (const auto& table : tables_)
+            table.second.resolver->declare(table.second.rules, uses_control_tables);
     }
 
     void replay_after_steps(bool enabled) override { *replays_ = enabled; }
@@ -132,10 +146,11 @@ private:
     struct JobTable {
         std::shared_ptr<Store> store;
         std::shared_ptr<Resolver> resolver;
+        control::DeathRules rules;
     };
 
     // Subscriptions that describe the same roles and order share one.
-    const JobTable& table_for(const TableSpec& described) {
+    JobTable& table_for(const TableSpec& described) {
         std::set<Role> roles;
         for (const auto& column : described.columns()) roles.insert(column.role);
         auto& table = tables_[{described.name(), roles, described.ordering()}];

@@ -33,15 +33,16 @@ std::vector<Transition> make_transitions() {
         // The awaited promise may be resolved at the same moment, by a transaction that sees no wait.
         {E::wait,        {running}, waiting,   {.ends_waits = true, .rechecks_waits = true}},
         // A dead letter must not expire in its new queue.
-        {E::die,         {running}, dead,      {.result = R::dead, .lifts_deadline = true}},
+        {E::die,         {running}, dead,      {.result = R::dead, .lifts_deadline = true, .pushes_death_hook = true}},
 
         {E::wake,        {waiting}, due,       {.ends_waits = true}},
         // The parent may change again before these two commit.
-        {E::dependency_failed,  {waiting}, failed_by_dependency, {.result = R::dead, .rechecks_waits = true}},
+        {E::dependency_failed,  {waiting}, failed_by_dependency,
+            {.result = R::dead, .rechecks_waits = true, .pushes_death_hook = true}},
         {E::dependency_revived, {failed_by_dependency}, waiting, {.result = R::pending, .rechecks_waits = true}},
         // Only while the job's journal is empty. A `running` job has been claimed, but its run has not begun.
         {E::expire, {due, deferred, scheduled, retrying, waiting, running}, expired,
-            {.result = R::expired, .rechecks_waits = true}},
+            {.result = R::expired, .rechecks_waits = true, .pushes_death_hook = true}},
 
         {E::retry_now,   {scheduled, retrying}, due},
         {E::move,        queued,     std::nullopt},
@@ -102,7 +103,8 @@ std::optional<RunOutcome> recorded_as(Event event) noexcept {
     case Event::snooze: return RunOutcome::snoozed;
     case Event::release: return RunOutcome::interrupted;
     case Event::wait: return RunOutcome::suspended;
-    case Event::die: return RunOutcome::dead;
+    case Event::die:
+    case Event::dependency_failed: return RunOutcome::dead;
     case Event::expire: return RunOutcome::expired;
     case Event::retry_now: return RunOutcome::retried;
     case Event::move: return RunOutcome::moved;

@@ -76,6 +76,7 @@ struct Effects {
     bool rechecks_waits = false; // the job gets a wake-up, if it waits or has ended while waiting
     bool leaves_job_group = false;
     bool lifts_deadline = false;
+    bool pushes_death_hook = false; // if the job's kind has one
 
     bool operator==(const Effects&) const = default;
 };

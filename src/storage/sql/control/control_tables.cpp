@@ -113,6 +113,11 @@ std::vector<Migration> ControlSql::migrations() const {
          create(
              dead_letters_table, {table, "name" + key + " NOT NULL", "is_table integer NOT NULL",
                                   "PRIMARY KEY (table_name, name, is_table)"}),
+         create(
+             death_hooks_table,
+             {table, "queue" + key + " NOT NULL", "kind" + key + " NOT NULL",
+              "hook_kind text NOT NULL", "hook_queue text NOT NULL", "copied_columns text NOT NULL",
+              "PRIMARY KEY (table_name, queue, kind)"}),
          fmt::format(
              "INSERT INTO {} (table_name, due_us, id, subjects) SELECT table_name, 1, ticket, {} FROM {}"
              " WHERE ticket > 0{}",
@@ -380,7 +385,8 @@ std::string ControlSql::delete_registration_if_dropped() const {
 
 std::vector<std::string> ControlSql::delete_workflows_if_dropped() const {
     std::vector<std::string> statements;
-    for (const auto table : {waits_table, promises_table, history_table, dead_letters_table})
+    for (const auto table :
+         {waits_table, promises_table, history_table, dead_letters_table, death_hooks_table})
         statements.push_back(fmt::format(
             "DELETE FROM {} WHERE table_name = {} AND NOT EXISTS ({})", qualified(table),
             job_table_key(), select_if_exists(relation_)));

@@ -25,6 +25,7 @@ inline constexpr std::string_view promises_table = "rowq_promises";
 inline constexpr std::string_view waits_table = "rowq_waits";
 inline constexpr std::string_view wakeups_table = "rowq_wakeups";
 inline constexpr std::string_view dead_letters_table = "rowq_dead_letters";
+inline constexpr std::string_view death_hooks_table = "rowq_death_hooks";
 
 // The maximum length of a queue's name in the control tables.
 inline constexpr std::size_t max_shared_queue_bytes = 255;

@@ -21,4 +21,31 @@ std::string add_dead_letter(const ControlSql& control, const DeadLetter& added) 
         added.is_table, control.on_duplicate("table_name, name, is_table", ""));
 }
 
+std::string select_death_hooks(const ControlSql& control) {
+    return fmt::format(
+        "SELECT queue, kind, hook_kind, hook_queue, copied_columns FROM {} WHERE table_name = {}",
+        control.qualified(death_hooks_table), control.job_table_key());
+}
+
+std::string set_death_hook(const ControlSql& control, const HookedKind& of, const DeathHook& hook) {
+    const auto kind = literal(hook.kind), queue = literal(hook.queue),
+               columns = literal(joined(hook.copied_columns, "\n"));
+    return fmt::format(
+        "INSERT INTO {} (table_name, queue, kind, hook_kind, hook_queue, copied_columns)"
+        " VALUES ({}, {}, {}, {}, {}, {}){}",
+        control.qualified(death_hooks_table), control.job_table_key(), literal(of.queue),
+        literal(of.kind), kind, queue, columns,
+        control.on_duplicate(
+            "table_name, queue, kind",
+            fmt::format(
+                "hook_kind = {}, hook_queue = {}, copied_columns = {}", kind, queue, columns)));
+}
+
+std::string remove_death_hook(const ControlSql& control, const HookedKind& of) {
+    return fmt::format(
+        "DELETE FROM {} WHERE table_name = {} AND queue = {} AND kind = {}",
+        control.qualified(death_hooks_table), control.job_table_key(), literal(of.queue),
+        literal(of.kind));
+}
+
 } // namespace rowq::detail::sql

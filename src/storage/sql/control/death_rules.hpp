@@ -11,8 +11,32 @@ struct DeadLetter {
     bool is_shared = false; // another job table has a dead letter of this name; not stored
 };
 
+// The jobs that have a death hook.
+struct HookedKind {
+    std::string queue; // empty: any
+    std::string kind;
+
+    friend auto operator<=>(const HookedKind&, const HookedKind&) = default;
+};
+
+// The job to push when one of them dies.
+struct DeathHook {
+    std::string kind;
+    std::string queue; // empty: that of the dead job
+    // Whoever ends the job may describe fewer columns than the hook's handler needs.
+    std::vector<std::string> copied_columns = {};
+
+    bool operator==(const DeathHook&) const = default;
+};
+
 // Selects the members of each DeadLetter of the job table.
 [[nodiscard]] std::string select_dead_letters(const ControlSql& control);
 [[nodiscard]] std::string add_dead_letter(const ControlSql& control, const DeadLetter& added);
+
+// Selects the members of each HookedKind and its DeathHook. The columns are the lines of one text.
+[[nodiscard]] std::string select_death_hooks(const ControlSql& control);
+[[nodiscard]] std::string set_death_hook(
+    const ControlSql& control, const HookedKind& of, const DeathHook& hook);
+[[nodiscard]] std::string remove_death_hook(const ControlSql& control, const HookedKind& of);
 
 } // namespace rowq::detail::sql

@@ -148,6 +148,7 @@ std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const Contro
     need(promises_table, {"INSERT", "UPDATE", "DELETE"});
     need(waits_table, every);
     need(wakeups_table, every);
+    need(death_hooks_table, every);
     need(dead_letters_table, {"SELECT", "INSERT", "UPDATE"});
     if (!t.has(Role::unique_key)) return all;
     begin("unique jobs");

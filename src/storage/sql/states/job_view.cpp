@@ -188,7 +188,8 @@ Sql select_stored_jobs(const JobView& view, std::string_view from) {
         {t.id, job_state(view) + " AS rowq_state", queue_of_job(t) + " AS rowq_queue",
          due_at + " AS rowq_due_at", created_at + " AS rowq_created_at",
          last_error_of_job(t) + " AS rowq_error", key + " AS rowq_key",
-         marked_headers(t) + " AS rowq_headers"},
+         marked_headers(t) + " AS rowq_headers",
+         (t.has(Role::kind) ? kind_of_job(t) : "''") + " AS rowq_kind"},
         ", ");
     return "SELECT " + columns + " FROM " + (from.empty() ? t.name : t.dialect.quote_table(from));
 }

@@ -1,5 +1,6 @@
 #include "storage/sql/workflow/jobs.hpp"
 
+#include "storage/sql/push/insert.hpp"
 #include "storage/sql/states/state_changes.hpp"
 #include "storage/sql/workflow/fragments.hpp"
 
@@ -43,6 +44,23 @@ Statement select_oldest_job(const WorkflowSql& w) {
 Statement change_job(const WorkflowSql& w, lifecycle::State state) {
     return w.table().statement(
         change_to(w.table(), state) + where({w.table().equals(Role::id, Parameter::id)}));
+}
+
+Statement insert_death_hook(const WorkflowSql& w, const DeathHook& hook) {
+    const auto& t = w.table();
+    std::vector<std::string> names{t.column(Role::kind)};
+    std::vector<Sql> values{Sql::value(hook.kind)};
+    const InsertShape shape{.headers = true, .columns = hook.copied_columns};
+    for (const auto& column : written_columns(t.table, shape)) {
+        if (column.name == t.table.column(Role::kind)) continue;
+        names.push_back(t.dialect.quote(column.name));
+        const bool is_copied =
+            column.value == Parameter::data || column.value == Parameter::payload;
+        values.push_back(is_copied ? Sql(names.back()) : Sql(column.value, column.time));
+    }
+    return t.statement(
+        "INSERT INTO " + t.name + " (" + joined(names, ", ") + ") SELECT " +
+        separated(values, ", ") + " FROM " + t.name + where({t.equals(Role::id, Parameter::id)}));
 }
 
 } // namespace rowq::detail::sql

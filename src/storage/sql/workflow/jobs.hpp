@@ -1,6 +1,7 @@
 // The statements with which workflows read and change the job table.
 #pragma once
 
+#include "storage/sql/control/death_rules.hpp"
 #include "storage/sql/workflow/workflow.hpp"
 
 namespace rowq::detail::sql {
@@ -17,5 +18,8 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_oldest_job(const WorkflowSql& w);
 // Applies change_to() to the job Parameter::id.
 [[nodiscard]] Statement change_job(const WorkflowSql& w, lifecycle::State state);
+// Inserts the hook's job for the job Parameter::id. The columns that it does not copy have the
+// parameters of a push.
+[[nodiscard]] Statement insert_death_hook(const WorkflowSql& w, const DeathHook& hook);
 
 } // namespace rowq::detail::sql

@@ -105,6 +105,7 @@ public:
         return *this;
     }
     /// Sets the wall clock for leases and due times. Default: the host's system clock.
+    /// Deadlines, waits, deduplication windows and retention always go by the database's clock.
     BrokerOptions& clock(std::shared_ptr<const Clock> clock) {
         config_.uses_database_clock = false;
         config_.clock = std::move(clock);

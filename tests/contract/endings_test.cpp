@@ -271,4 +271,73 @@ TEST_P(StoredDeathHooks, are_refused_where_they_could_not_run) {
     expect_error(ErrorCode::invalid_config, "unique index", [&] { work(importing("hooks")); });
 }
 
+class WrongClocks : public Endings {
+protected:
+    struct ShiftedClock : Clock {
+        [[nodiscard]] Timestamp now() const override { return Clock::now() + by.load(); }
+        std::atomic<std::chrono::minutes> by{};
+    };
+    const std::shared_ptr<ShiftedClock> shifted = std::make_shared<ShiftedClock>();
+};
+ROWQ_CASES(WrongClocks, cases_of(ClaimStrategy::lease));
+
+TEST_P(WrongClocks, of_a_worker_delete_and_expire_nothing) {
+    const auto kept = push("kept");
+    for (const auto* payload : {"old", "bad", "bad"}) push(payload);
+    work_on_graphs();
+    ASSERT_TRUE(eventually_reported(Event::Kind::settled, 4));
+    workers.emplace(database().url(), options().clock(shifted))
+        .subscribe(table, "q", [](Text) {})
+        .keep_dead(10s);
+    session().run("UPDATE jobs SET failed_at = '2100-01-01 00:00:00'");
+    workers->start();
+    shifted->by = 100 * 365 * 24h;
+    session().run("UPDATE rowq_promises SET check_us = 0, changed_us = 0 WHERE scope = 'job:2';"
+                  "UPDATE jobs SET failed_at = '2000-01-01 00:00:00' WHERE id = 4");
+    EXPECT_EQ(client->result(push("code", {.expires = 1h}), soon).state, done);
+    ASSERT_TRUE(eventually([&] {
+        return rows("rowq_promises WHERE scope = 'job:2'") + rows("jobs WHERE id = 4") == 0;
+    }));
+    EXPECT_EQ(value_of(kept), "kept");
+    EXPECT_EQ(rows("jobs WHERE id = 3"), 1);
+}
+
+TEST_P(WrongClocks, of_a_producer_shorten_no_deadline_or_window) {
+    shifted->by = -10min;
+    Broker producer(database().url(), options().clock(shifted));
+    const auto id =
+        Publisher<std::string>(producer, table, "q")
+            .push_unique(
+                "k", "code", {.window = 5min, .push = {.keep_result = 1h, .expires = 5min}})
+            .id;
+    work_on_graphs();
+    EXPECT_EQ(value_of(id), "code");
+    EXPECT_EQ(publisher->push_unique("k", "", {.window = 5min}).outcome, PushOutcome::duplicate);
+}
+
+using WrongHostClock = Endings;
+ROWQ_CASES(WrongHostClock, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+// A test cannot set the host's clock, so it shadows the server's through search_path.
+TEST_P(WrongHostClock, is_corrected_by_a_push_and_by_the_poll) {
+    session().run(
+        "CREATE SCHEMA wrong; CREATE TABLE wrong.by AS SELECT interval '0' AS span;"
+        "CREATE FUNCTION wrong.clock_timestamp() RETURNS timestamptz LANGUAGE sql AS "
+        "'SELECT pg_catalog.clock_timestamp() + span FROM wrong.by';"
+        "ALTER DATABASE " +
+        session().one("SELECT current_database()") +
+        " SET search_path = wrong, pg_catalog, public");
+    const auto early = push("", {.delay = 30min, .expires = 1h});
+    work_on_graphs();
+    session().run("UPDATE wrong.by SET span = '90 min'");
+    ASSERT_EQ(client->result(early, soon).state, expired);
+    auto producer = broker();
+    EXPECT_EQ(
+        value_of(Publisher<std::string>(producer, table, "q")
+                     .push("code", {.keep_result = 1h, .expires = 5min})),
+        "code");
+}
+
 }} // namespace rowq::test

@@ -4,6 +4,7 @@
 #include "engine/control/claim_guard.hpp"
 #include "engine/control/shared_state.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "storage/query/server_clock.hpp"
 #include "storage/sql/push/unique_keys.hpp"
 
 #include <rowq/broker.hpp>
@@ -225,7 +226,7 @@ std::int64_t KeyUpkeep::prune_windows() try {
         if (schema.locate(sql::unique_keys_table) != control::TableAccess::readable) return 0;
         windows_.emplace(schema.statements());
     }
-    const std::int64_t now = queue_.clock.now().time_since_epoch().count();
+    const std::int64_t now = query::database_time(queue_.database).time_since_epoch().count();
     // The poll repeats this call later, so it must cover the windows that end until then.
     const std::int64_t later = now + std::chrono::microseconds(window_pruning_interval).count();
     const auto any = db::make_call(windows_->ended, {later, std::int64_t{1}});

@@ -4,6 +4,7 @@
 #include "engine/control/transitions.hpp"
 #include "foundation/base/backoff.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "storage/query/server_clock.hpp"
 
 #include <fmt/format.h>
 
@@ -103,7 +104,7 @@ Retention::Pruner::Duration Retention::Pruner::interval() const noexcept {
 Retention::Pruner::Progress Retention::Pruner::step() {
     JobFilter filter{.state = state_};
     if (!consumer_.config().queue.empty()) filter.queue = consumer_.config().queue;
-    const auto now = queue_.clock.now();
+    const auto now = query::database_time(queue_.database);
     const Timestamp ended_by = std::max<Timestamp>(now - age_, Timestamp());
     const auto select = sql::deletion_page(view(), filter, ended_by, cursor_.has_value());
     const auto call = query::bind(

@@ -1,6 +1,7 @@
 #include "engine/publish/existing_jobs.hpp"
 
 #include "foundation/base/value_conversions.hpp"
+#include "storage/query/server_clock.hpp"
 
 #include <algorithm>
 #include <array>
@@ -9,6 +10,12 @@ namespace rowq::detail {
 
 db::Results ExistingJobs::read_latest(db::Transaction& in, std::span<const db::Call> calls) const {
     return asks_broker() ? database_.read(calls, {.use = db::Use::application}) : in.run(calls);
+}
+
+Timestamp ExistingJobs::database_time(db::Transaction& in) const {
+    return query::database_time(database_, [&](const sql::Statement& select) {
+        return read_latest(in, std::array{query::bind(select, {})}).front();
+    });
 }
 
 ExistingJobs::Jobs ExistingJobs::find(db::Transaction& in, Keys keys, Search search) const {
@@ -143,6 +150,9 @@ void ExistingJobs::find_progress(db::Transaction& in, Jobs& jobs) const {
     if (policy_ == OnConflict::replace) return;
     const auto now = inserts_.clock.now();
     const auto& options = inserts_.settings.front().options;
+    const auto is_overdue = [&](const ExistingJob& job) {
+        return job.marker.expires_at && job.marker.is_overdue(database_time(in));
+    };
     std::vector<ExistingJob*> asked;
     std::vector<Id> ids;
     std::vector<sql::Statement> selects;
@@ -153,7 +163,7 @@ void ExistingJobs::find_progress(db::Transaction& in, Jobs& jobs) const {
             (job.marker.has_parents && options.after.empty() && !options.after_job_group);
         const bool is_followed =
             policy_ == OnConflict::follow && !job.running && !job.deferred() && !job.only_callers;
-        if (job.gone || job.ending || (!is_followed && !job.marker.is_overdue(now))) continue;
+        if (job.gone || job.ending || (!is_followed && !is_overdue(job))) continue;
         asked.push_back(&job);
         ids.push_back(job.id);
         if (table_.reads_steps) selects.push_back(sql::select_any_step(t_, table_.control, job.id));
@@ -169,7 +179,7 @@ void ExistingJobs::find_progress(db::Transaction& in, Jobs& jobs) const {
     for (std::size_t i = 0; i < asked.size(); ++i) {
         const bool has_steps = table_.reads_steps && results[i].rows() > 0;
         asked[i]->may_skip_work |= has_steps || !table_.reads_steps || crashed.contains(ids[i]);
-        asked[i]->ending = !has_steps && asked[i]->marker.is_overdue(now);
+        asked[i]->ending = !has_steps && is_overdue(*asked[i]);
     }
 }
 

@@ -47,6 +47,8 @@ public:
     // policy is `keep`. Returns false if a job has changed, so that the push must search again.
     [[nodiscard]] bool lock(db::Transaction& in, Jobs& jobs);
 
+    [[nodiscard]] Timestamp database_time(db::Transaction& in) const;
+
 private:
     [[nodiscard]] std::vector<ExistingJob*> fail_to_lock(
         db::Transaction& in, const std::vector<ExistingJob*>& jobs) const;

@@ -6,6 +6,7 @@
 #include "engine/preflight/topology.hpp"
 #include "engine/publish/existing_jobs.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "storage/query/server_clock.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -139,7 +140,8 @@ std::optional<PushResult> UniquePush::try_single_insert() {
         jobs = existing.decode(database_.read({&find, 1}).front(), key);
     }
     std::erase_if(jobs, [&](const ExistingJob& job) {
-        return job.ending || job.marker.is_overdue(inserts_.clock.now());
+        return job.ending ||
+               (job.marker.expires_at && job.marker.is_overdue(query::database_time(database_)));
     });
     if (jobs.empty()) return {};
     return PushResult{
@@ -179,7 +181,8 @@ db::Results UniquePush::work(db::Transaction& in) {
             return {};
     }
     std::vector<db::Call> windows;
-    const std::int64_t end = (inserts_.clock.now() + options_.window).time_since_epoch().count();
+    const auto now = has_window_ ? existing.database_time(in) : Timestamp();
+    const std::int64_t end = (now + options_.window).time_since_epoch().count();
     for (const auto& [key, entry] : entries_) {
         if (has_window_ && entry.outcome != PushOutcome::duplicate)
             windows.push_back(db::make_call(
@@ -221,11 +224,11 @@ void UniquePush::observe_windows(db::Transaction& in) {
             calls.push_back(db::make_call(*query, {queue_, std::string(key)}));
     }
     const auto results = in.run(calls);
+    const auto now = existing_->database_time(in);
     std::size_t position = entries_.size();
     for (auto& [key, entry] : entries_) {
         const auto& window = results[position++];
-        if (as_integer(window.at(0, 1)) <= inserts_.clock.now().time_since_epoch().count())
-            continue;
+        if (as_integer(window.at(0, 1)) <= now.time_since_epoch().count()) continue;
         const auto text = as_text(window.at(0, 0)).value_or("");
         const auto number = parse_number<std::int64_t>(text);
         entry.id = number && std::to_string(*number) == text ? Id(*number) : Id(text);

@@ -3,6 +3,7 @@
 #include "features/workflow/effects.hpp"
 #include "features/workflow/workflow.hpp"
 #include "foundation/runtime/deadline.hpp"
+#include "storage/query/server_clock.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -96,10 +97,11 @@ const std::vector<std::shared_ptr<Middleware>>& middleware_of(Broker& broker) {
     return detail::Access::core(broker).middleware();
 }
 PushEffectsByTable push_effects_of(BrokerCore& core) {
-    return [database = std::weak_ptr(core.database()), clock = core.clock(),
+    return [database = std::weak_ptr(core.database()),
+            clock = query::estimated_clock(*core.database()), broker_clock = core.clock(),
             notifier = std::weak_ptr(core.notifier())](const TableSpec& table) {
         return workflow::push_effects(
-            std::make_shared<workflow::Store>(database, clock, notifier, table));
+            std::make_shared<workflow::Store>(database, clock, notifier, table, broker_clock));
     };
 }
 PushEffectsByTable push_effects_of(Broker& broker) {

@@ -145,7 +145,7 @@ claim::Effect push_death_hook(
     headers = join_json_object(members);
     query::NewRow row{.attempt = table.first_attempt(), .status = table.value(Status::pending)};
     row.headers = headers;
-    const auto now = store.now();
+    const auto now = store.broker_time();
     return store.bound(
         sql::insert_death_hook(store.statements(), hook),
         {.queue = hook.queue.empty() ? death.queue : hook.queue,

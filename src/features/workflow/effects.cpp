@@ -57,6 +57,7 @@ void add_result(
 // A user who cannot see the control tables changes jobs as plain SQL does, and the sweep notices.
 bool can_open(Store& store, const control::InspectSchema& inspect) try {
     store.statements(inspect);
+    store.confirm_time(inspect);
     return true;
 } catch (const Error& error) {
     if (!control::is_unavailable(error)) throw;

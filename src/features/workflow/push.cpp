@@ -46,6 +46,8 @@ public:
             if (!is_plain(options))
                 options.headers =
                     plan.marker.added_to(options.headers ? options.headers->text() : "{}");
+            // By a clock that is ahead, the job could become due only after its deadline.
+            if (options.expires && options.delay) options.due_at = now_ + *options.delay;
             if (plan.marker.has_parents) options.due_at = lifecycle::waiting_time;
             marked.push_back({one.queue, options, {store_->described(), one.queue, options, 1}});
         }
@@ -128,7 +130,8 @@ private:
     }
 
     [[nodiscard]] Timestamp due_time(const PushOptions& options) const {
-        return options.due_at.value_or(now_ + options.delay.value_or(std::chrono::seconds(0)));
+        return options.due_at.value_or(
+            broker_now_ + options.delay.value_or(std::chrono::seconds(0)));
     }
 
     void check(const PushOptions& options) const {
@@ -169,7 +172,9 @@ private:
                  .has_parents = has_parents(options),
                  .job_group = options.job_group.value_or("")},
             .relation = options.run_anyway ? Wait::Relation::after_any : Wait::Relation::after,
-            .due_at = sql_.table().table.time(Role::due_at).round_due_time(due_time(options), now_),
+            .due_at = sql_.table()
+                          .table.time(Role::due_at)
+                          .round_due_time(due_time(options), broker_now_),
             .queue = settings.queue,
             .kind = shortened(options.kind.value_or(""), max_name_bytes)};
         if (plan.marker.result_is_optional) plan.marker.keep_result = default_keep_result;
@@ -296,7 +301,7 @@ private:
 
     const std::shared_ptr<Store> store_;
     const WorkflowSql& sql_;
-    const Timestamp now_ = store_->now();
+    const Timestamp now_ = store_->now(), broker_now_ = store_->broker_time();
     const std::optional<Id> pusher_ = job_of_running_step(store_->described().name());
     std::vector<Plan> plans_; // like Inserts::settings
     std::set<std::string> rechecks_;
@@ -305,10 +310,12 @@ private:
 } // namespace
 
 PushEffects::Source push_effects(const std::shared_ptr<Store>& store) {
-    return [store](std::vector<Inserts::Settings>& settings, const PushEffects::Read& read) {
-        return std::ranges::all_of(settings, is_plain, &Inserts::Settings::options)
-                   ? nullptr
-                   : std::make_shared<WorkflowPush>(store, settings, read);
+    return [store](
+               std::vector<Inserts::Settings>& settings,
+               const PushEffects::Read& read) -> std::shared_ptr<PushEffects> {
+        if (std::ranges::all_of(settings, is_plain, &Inserts::Settings::options)) return nullptr;
+        store->confirm_time(read);
+        return std::make_shared<WorkflowPush>(store, settings, read);
     };
 }
 

@@ -81,6 +81,7 @@ Journal& Recorder::journal() {
 }
 
 void Recorder::load() {
+    store_.confirm_time();
     const auto& sql = store_.statements();
     const Names owners{owner::of(owner::steps, store_.key_of(id_))};
     const Effects reads{

@@ -159,6 +159,11 @@ bool Resolver::poll(bool checks_all_timeouts) {
     }
     lock.unlock();
     const auto agenda = Store::read_briefly(sql::select_agenda(store_->statements()), agenda_);
+    if (const auto time = as_timestamp(agenda.at(0, 4))) {
+        const auto present = store_->timeline().now();
+        store_->database()->server_time()->observe(
+            *time, present - agenda_.asked_at(), present - agenda_.answered_at());
+    }
     const auto time_at = [&](std::size_t column) {
         const auto& value = agenda.at(0, column);
         return as_integer(value) ? clamped_time<std::chrono::microseconds>(value)
@@ -187,6 +192,7 @@ bool Resolver::consume_wakeups() {
     const auto& sql = store_->statements();
     if (!sql::can_wait(sql.table()))
         return false; // leaves them to a worker with a fuller description
+    store_->confirm_time();
     std::optional<WakePass> pass;
     Names jobs;
     Effects upkeep; // deletes the wake-ups, and leaves new ones for the jobs beyond max_jobs

@@ -157,6 +157,7 @@ Timestamp OldestJob::pushed_at(Store& store) {
 }
 
 bool prune_promises(Store& store, OldestJob& oldest_job) {
+    store.confirm_time();
     const auto& sql = store.statements();
     const auto now = store.now();
     const auto due =

@@ -47,6 +47,7 @@ void Run::prepare() try {
     if (failure_) throw Error(*failure_);
     if (std::exchange(prepared_, true)) return;
     store.statements();
+    store.confirm_time();
     if (context->replays->covers(id)) static_cast<void>(recorder.incarnation());
     if (marker.has_parents) wait_for_parents();
     if (!halted_by()) deadline_ = read_deadline();

@@ -6,6 +6,7 @@
 #include "foundation/base/backoff.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/conflict_retry.hpp"
+#include "storage/query/server_clock.hpp"
 #include "storage/sql/schema/column_types.hpp"
 #include "storage/sql/workflow/promises.hpp"
 #include "storage/sql/workflow/steps.hpp"
@@ -36,15 +37,25 @@ static runtime::Timeline timeline_of(const std::weak_ptr<db::Database>& database
 
 Store::Store(
     std::weak_ptr<db::Database> database, std::shared_ptr<const Clock> clock,
-    std::weak_ptr<notify::Notifier> notifier, TableSpec table)
+    std::weak_ptr<notify::Notifier> notifier, TableSpec table,
+    std::shared_ptr<const Clock> broker_clock)
     : database_(std::move(database)),
       timeline_(timeline_of(database_)),
-      clock_(std::move(clock)),
+      // A TestBroker plans all its stops by one clock.
+      clock_(broker_clock && timeline_.is_simulated() ? broker_clock : std::move(clock)),
+      broker_clock_(broker_clock ? std::move(broker_clock) : clock_),
       notifier_(std::move(notifier)),
       described_(std::move(table)) {}
 
 Store::Store(Broker& broker, TableSpec table)
-    : Store(database_of(broker), clock_of(broker), notifier_of(broker), std::move(table)) {}
+    : Store(
+          database_of(broker), query::estimated_clock(*database_of(broker).lock()),
+          notifier_of(broker), std::move(table), clock_of(broker)) {}
+
+void Store::confirm_time(const Read& read_with) const {
+    const auto open = database();
+    if (clock_ == open->server_time()) query::database_time(*open, read_with);
+}
 
 std::shared_ptr<db::Database> Store::database() const {
     process_.check("workflow");
@@ -178,12 +189,12 @@ Id Store::id_of(const std::string& key) {
 }
 
 claim::Effect Store::bound(const sql::Statement& statement, query::Inputs inputs) const {
-    inputs.now = now();
+    inputs.now = broker_time();
     return {statement.query(), query::bind(statement, inputs).parameters};
 }
 
 db::Result Store::read(const sql::Statement& statement) {
-    const std::array calls{query::bind(statement, {.now = now()})};
+    const std::array calls{query::bind(statement, {.now = broker_time()})};
     return std::move(database()->read(calls, {.use = db::Use::application}).front());
 }
 
@@ -197,7 +208,7 @@ db::Result Store::read_briefly(const sql::Statement& statement, control::PolledR
 }
 
 db::Result Store::read(db::Transaction& in, const sql::Statement& statement) const {
-    return query::run_in(in)(query::bind(statement, {.now = now()}));
+    return query::run_in(in)(query::bind(statement, {.now = broker_time()}));
 }
 
 db::Results Store::write(const Effects& changes) {

@@ -53,10 +53,11 @@ public:
 
     using Read = std::function<db::Result(const std::string& statement)>;
 
-    // `notifier` may be empty.
+    // `clock` tells the database's time. `broker_clock` defaults to it, and `notifier` may be empty.
     Store(
         std::weak_ptr<db::Database> database, std::shared_ptr<const Clock> clock,
-        std::weak_ptr<notify::Notifier> notifier, TableSpec table);
+        std::weak_ptr<notify::Notifier> notifier, TableSpec table,
+        std::shared_ptr<const Clock> broker_clock = {});
     Store(Broker& broker, TableSpec table);
 
     // `read`: how to inspect the table on first use, if not through any connection.
@@ -65,7 +66,12 @@ public:
     [[nodiscard]] std::shared_ptr<db::Database> database() const; // throws `closed`
     [[nodiscard]] const TableSpec& described() const noexcept { return described_; }
     [[nodiscard]] const runtime::Timeline& timeline() const noexcept { return timeline_; }
+    // The database's time, by which deadlines and the control tables go. Begin each operation with confirm_time().
     [[nodiscard]] Timestamp now() const { return clock_->now(); }
+    void confirm_time(
+        const Read& read = {}) const; // rarely sends a statement; see query::database_time()
+    // The time for leases and due times in the job table.
+    [[nodiscard]] Timestamp broker_time() const { return broker_clock_->now(); }
     // Increases within a process. It is about the time in nanoseconds since 1970.
     [[nodiscard]] std::int64_t next_serial() const;
 
@@ -131,7 +137,7 @@ private:
     db::OwningProcess process_;
     const std::weak_ptr<db::Database> database_;
     const runtime::Timeline timeline_;
-    const std::shared_ptr<const Clock> clock_;
+    const std::shared_ptr<const Clock> clock_, broker_clock_;
     const std::weak_ptr<notify::Notifier> notifier_;
     const TableSpec described_;
     std::mutex mutex_;

@@ -264,8 +264,8 @@ std::set<std::string> WakePass::confirm_expiries(const Plan& planned, StoredJobs
     std::vector<Id> ids;
     for (const auto& one : locked) ids.push_back(one.second.id);
     std::set<std::string> confirmed;
-    for (const auto& id :
-         guard_.emplace(*store_.database(), sql_.table()).unclaimed(*in_, ids, now_))
+    for (const auto& id : guard_.emplace(*store_.database(), sql_.table())
+                              .unclaimed(*in_, ids, store_.broker_time()))
         confirmed.insert(rowq::to_string(id));
     for (const auto& key : reader_.with_lifted_deadline(locked)) confirmed.erase(key);
     return confirmed;
@@ -293,7 +293,7 @@ void WakePass::change(const StoredJob& job, const Planned& planned) {
         inputs.failure = failure.get();
         details.value = planned.reason;
     } else {
-        inputs.due_at = std::max(planned.waits.front().due_at, now_);
+        inputs.due_at = std::max(planned.waits.front().due_at, store_.broker_time());
     }
     effects_.push_back(store_.bound(sql::change_job(sql_, next), std::move(inputs)));
     add_event_effects(store_, planned.event, job, effects_, std::move(details));

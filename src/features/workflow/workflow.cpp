@@ -8,6 +8,7 @@
 #include "features/workflow/wakeups.hpp"
 #include "storage/db/conflict_retry.hpp"
 #include "storage/db/user_session.hpp"
+#include "storage/query/server_clock.hpp"
 #include "storage/sql/workflow/promises.hpp"
 
 #include <rowq/text.hpp>
@@ -155,8 +156,9 @@ private:
         for (const auto& column : described.columns()) roles.insert(column.role);
         auto& table = tables_[{described.name(), roles, described.ordering()}];
         if (table.store) return table;
-        table.store =
-            std::make_shared<Store>(core_.database(), core_.clock(), core_.notifier(), described);
+        table.store = std::make_shared<Store>(
+            core_.database(), query::estimated_clock(*core_.database()), core_.notifier(),
+            described, core_.clock());
         table.resolver = std::make_shared<Resolver>(
             core_.shared_runtime(), core_.poll_of(described.name()), table.store,
             Resolver::Callbacks{
@@ -220,10 +222,13 @@ db::Results run_within(
         auto& handler = static_cast<db::HandlerTransaction&>(Access::state(*within.tx));
         handler.after_commit(wake);
         return handler.run(db::library_of(database->kind()), [&](db::Transaction& in) {
-            store.statements([&](const std::string& text) { return store.read(in, text); });
+            const auto read = [&](const std::string& text) { return store.read(in, text); };
+            store.statements(read);
+            store.confirm_time(read);
             return work(in);
         });
     }
+    store.confirm_time();
     db::Results results;
     const auto work_and_finish = [&](db::Transaction& in) {
         results = work(in);
@@ -278,18 +283,17 @@ bool send_event(
     store->check_name("an event", name);
     store->check_duration("the time to keep an event", keep);
     store->check_value("the event's value", value);
-    const auto now = store->now();
-    const Promise event{
+    Promise event{
         .owner = owner::of(owner::event, name),
         .state = ResultState::done,
         .value = std::string(value),
-        .changed_at = now,
         .keep = keep,
-        .check_at = now + keep,
-        .ordinal = store->next_serial(),
         .note = std::string(chosen_keep ? event_expires_on_time : "")};
     const auto results =
         change_promise(store, within, event.owner, [&](const sql::WorkflowSql& sql) {
+            event.changed_at = store->now();
+            event.check_at = event.changed_at + keep;
+            event.ordinal = store->next_serial();
             Effects changes{Store::insert(sql.add_promises, event)};
             if (within.client != nullptr)
                 changes.push_back(store->bound(sql::select_promise(sql, event)));

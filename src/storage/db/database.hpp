@@ -6,6 +6,7 @@
 #include "storage/db/connection.hpp"
 #include "storage/db/database_kind.hpp"
 #include "storage/db/pool.hpp"
+#include "storage/db/server_time.hpp"
 #include "storage/db/user_session.hpp"
 
 #include <rowq/dialect.hpp>
@@ -261,6 +262,9 @@ public:
     void set_timeline(runtime::Timeline timeline) noexcept {
         timeline_ = std::move(timeline);
     } // before any use
+    [[nodiscard]] const std::shared_ptr<ServerTime>& server_time() const noexcept {
+        return server_time_;
+    }
 
     // Counts the deadlocks and serialization failures that were retried.
     void count_conflict() noexcept { ++conflicts_; }
@@ -268,6 +272,7 @@ public:
 
 private:
     runtime::Timeline timeline_ = runtime::Timeline::real();
+    const std::shared_ptr<ServerTime> server_time_ = std::make_shared<ServerTime>();
     std::atomic<std::uint64_t> conflicts_{0};
 };
 

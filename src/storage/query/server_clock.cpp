@@ -1,26 +1,20 @@
-// Tracks the server's time as a measured offset from this host's time since boot.
 #include "storage/query/server_clock.hpp"
 
 #include "foundation/base/value_conversions.hpp"
-#include "foundation/platform/system.hpp"
+#include "foundation/runtime/deadline.hpp"
 #include "storage/query/bind.hpp"
 #include "storage/sql/dialect.hpp"
 
 #include <rowq/error.hpp>
 
-#include <algorithm>
 #include <array>
 #include <atomic>
 #include <chrono>
 #include <mutex>
-#include <optional>
-#include <utility>
 
 namespace rowq::detail::query {
 
 namespace {
-
-using std::chrono::microseconds;
 
 constexpr std::chrono::seconds interval{10};
 constexpr std::chrono::seconds sample_timeout{5};
@@ -29,14 +23,32 @@ constexpr std::chrono::seconds sample_timeout{5};
 constexpr int samples = 3;
 // A sample that is this close to the previous measurement confirms it, and needs no others.
 constexpr std::chrono::milliseconds confirming_difference{1};
+// A slower one, as on a new connection, says too little for that.
+constexpr std::chrono::milliseconds precise_round_trip{100};
+
+bool has_own_clock(const db::Database& database) {
+    return !sql::capabilities_of(database.kind()).single_writer &&
+           !database.timeline().is_simulated();
+}
+
+void measure_server_time(db::Database& database, const db::ReadCatalog& read = {}) {
+    const auto statement = sql::dialect_for(database.kind()).server_clock().value();
+    const std::array calls{query::bind(statement, {})};
+    for (int i = 0; i < samples; ++i) {
+        const runtime::Stopwatch asking;
+        const auto answer = read ? read(statement.text())
+                                 : database.read(calls, {.response = sample_timeout}).front();
+        const auto time = as_timestamp(answer.at(0, 0)).value();
+        const auto moved = database.server_time()->observe(time, asking.elapsed(), {});
+        if (moved <= confirming_difference && asking.elapsed() <= precise_round_trip) break;
+    }
+}
 
 class ServerClock final : public Clock {
 public:
-    ServerClock(
-        const runtime::Runtime& runtime, const std::shared_ptr<db::Database>& database,
-        sql::Statement statement)
+    ServerClock(const runtime::Runtime& runtime, const std::shared_ptr<db::Database>& database)
         : database_(database),
-          statement_(std::move(statement)),
+          estimate_(database->server_time()),
           service_(
               runtime,
               [this](runtime::Time now) {
@@ -47,7 +59,7 @@ public:
 
     [[nodiscard]] Timestamp now() const override {
         if (!started_) start();
-        return Timestamp{platform::time_since_boot() + boot_.load()};
+        return estimate_->now();
     }
 
 private:
@@ -55,11 +67,10 @@ private:
     void measure() const;
 
     std::weak_ptr<db::Database> database_; // the broker's; publishers may outlive it
-    sql::Statement statement_;
+    std::shared_ptr<const Clock> estimate_;
     mutable std::mutex start_mutex_;
     mutable std::atomic<bool> started_{false};
-    mutable std::atomic<microseconds> boot_{}; // this host's boot time on the server's clock
-    mutable runtime::Service service_;         // keeps the last offset if it cannot measure
+    mutable runtime::Service service_; // keeps the last offset if it cannot measure
 };
 
 void ServerClock::start() const {
@@ -70,31 +81,30 @@ void ServerClock::start() const {
     started_ = true;
 }
 
-// The server reads its clock before the response arrives, so each sample underestimates the offset
-// and the largest is the most accurate.
 void ServerClock::measure() const {
     const auto database = database_.lock();
     if (!database)
         throw Error(ErrorCode::closed, "cannot read the server clock: its broker was destroyed");
-    const std::array calls{query::bind(statement_, {})};
-    std::optional<microseconds> boot;
-    for (int i = 0; i < samples; ++i) {
-        const auto results = database->read(calls, {.response = sample_timeout});
-        const auto here = platform::time_since_boot();
-        const auto server = as_timestamp(results.front().at(0, 0)).value();
-        boot = std::max(boot, std::optional(server.time_since_epoch() - here));
-        if (std::chrono::abs(*boot - boot_.load()) <= confirming_difference) break;
-    }
-    boot_ = *boot;
+    measure_server_time(*database);
 }
 
 } // namespace
 
 std::shared_ptr<const Clock> server_clock(
     const std::shared_ptr<db::Database>& database, const runtime::Runtime& runtime) {
-    auto statement = sql::dialect_for(database->kind()).server_clock();
-    if (!statement) return database->timeline().apply_to(std::make_shared<const Clock>());
-    return std::make_shared<const ServerClock>(runtime, database, std::move(*statement));
+    if (!has_own_clock(*database)) return estimated_clock(*database);
+    return std::make_shared<const ServerClock>(runtime, database);
+}
+
+std::shared_ptr<const Clock> estimated_clock(const db::Database& database) {
+    if (has_own_clock(database)) return database.server_time();
+    return database.timeline().apply_to(std::make_shared<const Clock>());
+}
+
+Timestamp database_time(db::Database& database, const db::ReadCatalog& read) {
+    if (!has_own_clock(database)) return database.timeline().wall_time();
+    if (!database.server_time()->is_confirmed()) measure_server_time(database, read);
+    return database.server_time()->now();
 }
 
 } // namespace rowq::detail::query

@@ -20,7 +20,7 @@ struct Wakeup {
 [[nodiscard]] Statement remove_wakeup(const WorkflowSql& w, const Wakeup& wakeup);
 
 // Selects one row: the earliest due_us of a wake-up, the earliest check_us of a wait, the version of an
-// active wait, and the position of the sweep. Each is NULL if there is none.
+// active wait, the position of the sweep, and the server's time. Each is NULL if there is none.
 [[nodiscard]] Statement select_agenda(const WorkflowSql& w);
 // Selects the earliest check_us of a promise, if there is one.
 [[nodiscard]] Statement select_next_promise_check(const WorkflowSql& w);

@@ -27,10 +27,9 @@ bool is_plain(const PushOptions& options) {
            !options.run_anyway && !options.expires;
 }
 
-std::optional<Id> job_of_running_step(std::string_view table) {
-    if (Run::in_step == nullptr || Run::in_step->store.described().name() != table)
-        return std::nullopt;
-    return Run::in_step->id;
+const Run* run_of_open_step(std::string_view table) {
+    if (Run::in_step == nullptr || Run::in_step->store.described().name() != table) return nullptr;
+    return Run::in_step;
 }
 
 // A dependent is inserted as waiting. If its parents turn out to be done, it is woken before the commit.
@@ -66,10 +65,15 @@ public:
         Effects effects;
         for (const auto& group : groups) join_job_group(in, group);
         const Names parent_owners(parents.begin(), parents.end());
-        // A promise under such a parent's id is that of an earlier job.
-        for (const auto& plain : Reader(*store_, &in).jobs_without_result(parent_owners))
-            store_->reject_unknown(plain);
-        const auto known = hold(in, parent_owners);
+        // The rows come first, because a parent that leaves the table stores its incarnation in its promise.
+        const auto newest = Reader(*store_, &in).newest_jobs(parent_owners);
+        auto known = hold(in, parent_owners);
+        for (const auto& [parent, job] : newest) {
+            // The promise under a parent's id may be that of an earlier job.
+            if (!known.contains(parent) || !job.has_result_of(known.at(parent).incarnation))
+                store_->reject_unknown(parent);
+            if (!job.incarnation.empty()) known.at(parent).incarnation = job.incarnation;
+        }
         for (const auto& one : parents) {
             if (!known.contains(one) ||
                 (one.starts_with(owner::job_group) && known.at(one).state == ResultState::deleted))
@@ -86,7 +90,7 @@ public:
             if (const auto deadline = plan_of(job).marker.expires_at)
                 watch_deadline(*store_, store_->key_of(job.id), *deadline, now_, effects);
         }
-        if (pusher_) link_to_pusher(*pusher_, jobs, effects);
+        if (pusher_ != nullptr) link_to_pusher(in, jobs, effects);
         return effects;
     }
 
@@ -273,6 +277,7 @@ private:
             if (parent == owner::of(owner::job, wait.job))
                 store_->reject("a job cannot be its own parent");
             wait.owner = parent;
+            wait.awaited_incarnation = known.at(parent).incarnation;
             ++wait.ordinal;
             effects.push_back(Store::insert(sql_.replace_waits, wait));
         }
@@ -285,15 +290,26 @@ private:
     }
 
     // A job that pushes children in a step may await them much later.
-    void link_to_pusher(const Id& pusher, std::span<const Job> jobs, Effects& effects) const {
+    void link_to_pusher(db::Transaction& in, std::span<const Job> jobs, Effects& effects) const {
+        Names children;
+        for (const auto& job : jobs) {
+            const auto& marker = plan_of(job).marker;
+            if (marker.keep_result && marker.job_group.empty())
+                children.push_back(owner::of(owner::job, store_->key_of(job.id)));
+        }
+        auto rows = Reader(*store_, &in).newest_jobs(children);
         std::set<std::string> linked;
-        Wait wait{.job = store_->key_of(pusher), .check_at = store_->now() + recheck_interval};
+        Wait wait{
+            .job = store_->key_of(pusher_->id),
+            .check_at = store_->now() + recheck_interval,
+            .job_incarnation = pusher_->incarnation()};
         for (const auto& job : jobs) {
             const auto& marker = plan_of(job).marker;
             if (!marker.keep_result) continue;
             wait.owner = marker.job_group.empty() ? owner::of(owner::job, store_->key_of(job.id))
                                                   : owner::of(owner::job_group, marker.job_group);
             wait.ordinal = store_->next_serial();
+            wait.awaited_incarnation = rows[wait.owner].incarnation;
             if (linked.insert(wait.owner).second)
                 effects.push_back(Store::insert(sql_.add_waits, wait));
         }
@@ -302,7 +318,7 @@ private:
     const std::shared_ptr<Store> store_;
     const WorkflowSql& sql_;
     const Timestamp now_ = store_->now(), broker_now_ = store_->broker_time();
-    const std::optional<Id> pusher_ = job_of_running_step(store_->described().name());
+    const Run* const pusher_ = run_of_open_step(store_->described().name());
     std::vector<Plan> plans_; // like Inserts::settings
     std::set<std::string> rechecks_;
 };

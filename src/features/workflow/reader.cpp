@@ -16,6 +16,14 @@ using sql::WorkflowSql;
 
 constexpr std::size_t all_members = INT32_MAX;
 
+const Promise* find_awaited(const Promises& promises, const Wait& wait) {
+    const auto found = promises.find(wait.owner);
+    if (found == promises.end()) return nullptr;
+    return history::may_be_same_job(found->second.incarnation, wait.awaited_incarnation)
+               ? &found->second
+               : nullptr;
+}
+
 db::Result Reader::read(const sql::Statement& statement) {
     return in_ != nullptr ? store_.read(*in_, statement) : store_.read(statement);
 }
@@ -128,7 +136,9 @@ void Reader::compare_with_jobs(std::span<Promise> promises, bool with_values) {
     Promises wanted;
     for (const auto& [name, promise] : open) {
         const auto row = rows.find(owner::subject(name));
-        const bool exists = row != rows.end() && keeps_result(row->second.marker);
+        const bool exists = row != rows.end() && keeps_result(row->second.marker) &&
+                            history::may_be_same_job(promise->incarnation, row->second.incarnation);
+        if (exists && promise->incarnation.empty()) promise->incarnation = row->second.incarnation;
         if (auto other = corrected(*promise, exists ? &row->second : nullptr))
             wanted[differing.emplace_back(name)] = std::move(*other);
     }
@@ -172,11 +182,15 @@ void Reader::omit_reused_ids(Promises& promises) {
     for (const auto& [name, promise] : promises) {
         if (promise.state != ResultState::pending) ended.push_back(name);
     }
-    for (const auto& name : jobs_without_result(ended)) promises.erase(name);
+    for (const auto& [name, job] : newest_jobs(ended)) {
+        if (promises.contains(name) && !job.has_result_of(promises.at(name).incarnation))
+            promises.erase(name);
+    }
 }
 
-Names Reader::jobs_without_result(const Names& owners) {
-    Names keys, found;
+std::map<std::string, Reader::NewestJob> Reader::newest_jobs(const Names& owners) {
+    Names keys;
+    std::map<std::string, NewestJob> found;
     for (const auto& one : owners) {
         if (one.starts_with(owner::job)) keys.push_back(owner::subject(one));
     }
@@ -185,8 +199,10 @@ Names Reader::jobs_without_result(const Names& owners) {
         const auto rows = read(select);
         for (std::size_t i = 0; i < rows.rows(); ++i) {
             const auto id = query::decode_id(select, rows.at(i, 0));
-            if (id && !keeps_result(Marker::in(rows.at(i, 1))))
-                found.push_back(owner::of(owner::job, rowq::to_string(*id)));
+            if (id)
+                found[owner::of(owner::job, rowq::to_string(*id))] = {
+                    keeps_result(Marker::in(rows.at(i, 1))),
+                    history::stored_incarnation(as_text(rows.at(i, 2)).value_or(""))};
         }
     });
     return found;

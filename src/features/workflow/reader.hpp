@@ -6,9 +6,13 @@
 // corrections; no other caller does.
 #pragma once
 
+#include "engine/history/incarnation.hpp"
 #include "features/workflow/store.hpp"
 
 namespace rowq::detail::workflow {
+
+// Null if the promise is missing, or is that of a later job with the awaited id.
+[[nodiscard]] const Promise* find_awaited(const Promises& promises, const Wait& wait);
 
 // Make one for each operation. Not thread safe.
 class Reader {
@@ -33,11 +37,19 @@ public:
     // Like promises(), but a group is `pending` until it is complete, and `done` only if it has
     // succeeded. Otherwise its value says why not.
     [[nodiscard]] Promises outcomes(const Names& owners);
-    // Removes the results whose id now belongs to a job that keeps none, as after TRUNCATE. Use it
+    // Removes the results whose id now belongs to another job, as after TRUNCATE. Use it
     // where a user names a job. A wait still means the job that had the id when the wait began.
     void omit_reused_ids(Promises& promises);
-    // Returns the owners whose job is in the table and keeps no result.
-    [[nodiscard]] Names jobs_without_result(const Names& owners);
+    struct NewestJob {
+        bool keeps_result = false;
+        std::string incarnation = {};
+
+        [[nodiscard]] bool has_result_of(std::string_view other) const {
+            return keeps_result && history::may_be_same_job(incarnation, other);
+        }
+    };
+    // Returns, by owner, the jobs that now have these ids in the table. Works in an application's session.
+    [[nodiscard]] std::map<std::string, NewestJob> newest_jobs(const Names& owners);
 
     // These three throw `not_found`.
     [[nodiscard]] std::vector<JobResult> results(const Names& owners, const Promises& found);

@@ -107,17 +107,18 @@ Names children_of(Store& store, const Names& job_owners, const std::set<std::str
     const auto& sql = store.statements();
     Names jobs;
     for (const auto& one : job_owners) jobs.push_back(owner::subject(one));
-    std::set<std::string> found;
+    std::map<std::string, std::string> found; // with their incarnations
     for_each_page(jobs, [&](auto page) {
         for (const auto& wait :
              WorkflowSql::read_waits(store.read(sql::waits_of(sql, page, false)))) {
             const bool is_work =
                 wait.owner.starts_with(owner::job) || wait.owner.starts_with(owner::job_group);
             if (is_work && !wait.is_for_parent() && !family.contains(wait.owner))
-                found.insert(wait.owner);
+                found.emplace(wait.owner, wait.awaited_incarnation);
         }
     });
-    Names children(found.begin(), found.end());
+    Names children;
+    for (const auto& one : found) children.push_back(one.first);
     std::set<std::string> spared;
     for_each_page(children, [&](auto page) {
         for (const auto& wait :
@@ -131,7 +132,9 @@ Names children_of(Store& store, const Names& job_owners, const std::set<std::str
             }
         }
     });
-    for (const auto& reused : Reader(store).jobs_without_result(children)) spared.insert(reused);
+    for (const auto& [child, job] : Reader(store).newest_jobs(children)) {
+        if (!job.has_result_of(found[child])) spared.insert(child);
+    }
     std::erase_if(children, [&](const std::string& one) { return spared.contains(one); });
     return children;
 }

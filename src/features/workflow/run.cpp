@@ -38,6 +38,7 @@ Run::Run(
       attempt_(job.attempt),
       due_at_(job.due_at),
       expires_(is_death_hook(job.headers) ? std::nullopt : policy.expires) {
+    row_.incarnation = history::stored_incarnation(job.incarnation);
     if (death_hook_ == nullptr) return;
     row_.kind = job.kind;
     row_.headers = job.headers;
@@ -72,7 +73,6 @@ void Run::wait_for_parents() {
 std::optional<Timestamp> Run::read_deadline() {
     if (!marker.expires_at && !expires_) return std::nullopt;
     store.require_steps();
-    row_.incarnation = recorder.incarnation();
     if (recorder.was_deadline_lifted()) return std::nullopt;
     if (marker.expires_at || !due_at_) return marker.expires_at;
     return recorder.first_due_time(*due_at_, attempt_) + expires_.value();
@@ -121,6 +121,7 @@ void Run::add_waits(Effects& effects) {
     const auto version = store.next_serial();
     for (auto& wait : gate.waits()) {
         wait.job = key;
+        wait.job_incarnation = incarnation();
         wait.version = version;
         wait.check_at = wait.until.value_or(never_checked);
         effects.push_back(Store::insert(store.statements().replace_waits, wait));

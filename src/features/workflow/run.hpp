@@ -64,6 +64,7 @@ public:
     [[nodiscard]] bool requires_result() const noexcept {
         return keeps_result() && !marker.result_is_optional;
     }
+    [[nodiscard]] const std::string& incarnation() const noexcept { return row_.incarnation; }
     void set_result(std::string value);
     void omit_result(std::string_view reason);
     [[nodiscard]] const std::vector<Wait>& parents() const noexcept { return parents_; }
@@ -88,7 +89,7 @@ private:
     [[nodiscard]] std::optional<Timestamp> read_deadline();
     void add_waits(Effects& effects);
 
-    StoredJob row_;                          // prepare() may add the incarnation
+    StoredJob row_;
     const sql::DeathHook* const death_hook_; // may be null
     const int attempt_;
     const std::optional<Timestamp> due_at_;

@@ -3,6 +3,7 @@
 #include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "features/workflow/signals.hpp"
 #include "storage/sql/workflow/job_groups.hpp"
+#include "storage/sql/workflow/waits.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -57,9 +58,32 @@ std::vector<JobResult> as_recorded(std::vector<JobResult> results, std::string_v
     return results;
 }
 
-std::vector<JobResult> present_results(Store& store, const Names& owners) {
+// The waits that tell which jobs the run means by their ids: those that it has pushed or awaited before.
+std::vector<Wait> earlier_waits(const Run& run, const Names& owners) {
+    if (owners.empty() || !owners.front().starts_with(owner::job)) return {};
+    auto waits = WorkflowSql::read_waits(
+        run.store.read(sql::waits_between(run.store.statements(), run.key, owners)));
+    std::erase_if(waits, [&](const Wait& one) { return one.job_incarnation != run.incarnation(); });
+    return waits;
+}
+
+void reject_reused_ids(const Store& store, const Promises& found, std::span<const Wait> waits) {
+    for (const auto& wait : waits) {
+        if (found.contains(wait.owner) && find_awaited(found, wait) == nullptr)
+            store.reject(
+                fmt::format(
+                    "the result of job {} is gone, because a later job has its id: push the work again",
+                    printable(owner::subject(wait.owner))),
+                ErrorCode::not_found);
+    }
+}
+
+std::vector<JobResult> present_results(
+    Store& store, const Names& owners, std::span<const Wait> waits) {
     Reader reader(store);
-    return reader.results(owners, reader.promises(owners, true));
+    const auto found = reader.promises(owners, true);
+    reject_reused_ids(store, found, waits);
+    return reader.results(owners, found);
 }
 
 // A wait for jobs has no name of its own, so it is named after its jobs.
@@ -134,7 +158,8 @@ std::optional<Winner> Waiter::wait_for_any(
             name, owner::display_name(first))));
     if (first.starts_with(owner::event)) run_->note_receipt(first, call.record.version);
     if (!first.starts_with(owner::job)) return Winner{index, targets[index], std::string(value)};
-    const auto result = as_recorded(present_results(store_, {first}), value).front();
+    const auto result =
+        as_recorded(present_results(store_, {first}, earlier_waits(*run_, {first})), value).front();
     return Winner{index, targets[index], result.value.value_or(""), result};
 }
 
@@ -150,7 +175,9 @@ void Waiter::answer_with_first(Call& call, const Names& owners, Timeout timeout)
             owners.size() > 1 ? Wait::Relation::awaits_any : Wait::Relation::awaits;
         waits.push_back({.owner = one, .relation = relation, .until = until});
     }
-    static_cast<void>(keep_results(jobs));
+    for (const auto& kept : keep_results(jobs))
+        std::ranges::find(waits, kept.owner, &Wait::owner)->awaited_incarnation =
+            kept.awaited_incarnation;
     for (;;) {
         const bool has_timed_out = until && *until <= store_.now();
         const auto winner = earliest_of(owners);
@@ -232,6 +259,7 @@ void Waiter::reject_jobs_ordered_behind(const Names& owners) const {
 std::vector<Wait> Waiter::keep_results(const Names& owners) {
     Reader reader(store_);
     auto known = reader.promises(owners);
+    reject_reused_ids(store_, known, earlier_waits(*run_, owners));
     reader.omit_reused_ids(known);
     std::vector<Wait> waits;
     Effects changes;
@@ -245,7 +273,9 @@ std::vector<Wait> Waiter::keep_results(const Names& owners) {
             {.job = run_->key,
              .owner = one,
              .ordinal = known.at(one).ordinal,
-             .check_at = store_.now() + recheck_interval});
+             .check_at = store_.now() + recheck_interval,
+             .job_incarnation = run_->incarnation(),
+             .awaited_incarnation = known.at(one).incarnation});
         changes.push_back(Store::insert(store_.statements().add_waits, waits.back()));
     }
     if (!changes.empty()) store_.write(changes);
@@ -269,11 +299,13 @@ std::vector<JobResult> Waiter::wait_for_jobs(const std::vector<Id>& jobs) {
     for (const auto& job : jobs) owners.push_back(owner::of(owner::job, store_.key_of(job)));
     Call call(run_, {CallName::Type::jobs, name_of_await(owners)});
     if (call.record.has_ended())
-        return as_recorded(present_results(store_, owners), call.record.value.value_or(""));
+        return as_recorded(
+            present_results(store_, owners, earlier_waits(*run_, owners)),
+            call.record.value.value_or(""));
     const auto waits = keep_results(owners);
     for (;;) { // a redrive can come between the two readings
         wait_for_all(call, waits);
-        auto results = present_results(store_, owners);
+        auto results = present_results(store_, owners, waits);
         if (std::ranges::count(results, ResultState::pending, &JobResult::state) > 0) continue;
         const auto failed = encode_failed_jobs(results);
         call.end(failed.empty() ? State::done : State::failed, failed);
@@ -315,7 +347,7 @@ std::vector<JobResult> results_of_parents(Run& run) {
     for (const auto& wait : run.parents()) {
         if (wait.owner.starts_with(owner::job)) jobs.push_back(wait.owner);
     }
-    auto all = present_results(store, jobs);
+    auto all = present_results(store, jobs, run.parents());
     for (const auto& wait : run.parents()) {
         if (wait.owner.starts_with(owner::job_group))
             std::ranges::move(

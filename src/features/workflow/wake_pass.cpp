@@ -35,8 +35,7 @@ std::string failure_reason(const std::string& parent, const Promise* outcome) {
 Verdict judge(std::span<const Wait> waits, const Promises& outcomes, Timestamp now) {
     Verdict verdict;
     for (const auto& wait : waits) {
-        const auto found = outcomes.find(wait.owner);
-        const Promise* outcome = found == outcomes.end() ? nullptr : &found->second;
+        const Promise* outcome = find_awaited(outcomes, wait);
         const bool is_pending = outcome != nullptr ? outcome->state == ResultState::pending
                                                    : !wait.owner.starts_with(owner::job) &&
                                                          !wait.owner.starts_with(owner::job_group);

@@ -153,13 +153,12 @@ bool TableSql::needs_incarnation() const {
 }
 
 std::string TableSql::incarnation() const {
-    return needs_incarnation() && has(Role::created_at)
-               ? dialect.stable_text(column(Role::created_at))
-               : "";
+    return has(Role::created_at) ? dialect.stable_text(column(Role::created_at)) : "";
 }
 
 Sql TableSql::has_incarnation() const {
-    return incarnation().empty() ? Sql() : incarnation() + " = " + Parameter::incarnation;
+    if (!needs_incarnation() || incarnation().empty()) return {};
+    return incarnation() + " = " + Parameter::incarnation;
 }
 
 RowChange TableSql::update_of(std::initializer_list<Role> written) const {

@@ -109,10 +109,11 @@ struct TableSql {
     // Whether a claimed job's row can be replaced by another with the same id, unnoticed. A row
     // lock prevents that, and a lease token reveals it.
     [[nodiscard]] bool needs_incarnation() const;
-    // If needs_incarnation(), an expression that tells a job from its successors: its creation time, the
-    // only column that neither rowq nor a handler has a reason to change. Otherwise empty.
+    // An expression that tells a job from its successors: its creation time, the
+    // only column that neither rowq nor a handler has a reason to change. Empty without that column.
     [[nodiscard]] std::string incarnation() const;
-    // The condition that incarnation() equals Parameter::incarnation. Empty if incarnation() is.
+    // The condition that incarnation() equals Parameter::incarnation. Empty if incarnation() is, and
+    // unless needs_incarnation().
     [[nodiscard]] Sql has_incarnation() const;
 
     // What an update of the columns with these roles does to the row's unique keys.

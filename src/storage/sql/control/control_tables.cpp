@@ -91,7 +91,7 @@ std::vector<Migration> ControlSql::migrations() const {
              "state integer NOT NULL", "value " + pick("bytea", "mediumblob", "blob"),
              "changed_us bigint NOT NULL", "keep_ms bigint NOT NULL", "check_us bigint NOT NULL",
              "ordinal bigint NOT NULL", "job_group" + key, "queue text", "kind text",
-             "dead_letter text", "PRIMARY KEY (scope, name, table_name)"},
+             "dead_letter text", "incarnation text", "PRIMARY KEY (scope, name, table_name)"},
             {{"job_group", "(job_group, state, ordinal)", "job_group IS NOT NULL"},
              {"check_us", "(table_name, check_us)", ""}}));
     add(waits_table,
@@ -100,6 +100,7 @@ std::vector<Migration> ControlSql::migrations() const {
             {table, "job_id" + key + " NOT NULL", "scope" + key + " NOT NULL",
              "relation integer NOT NULL", "ticket bigint NOT NULL", "ordinal bigint NOT NULL",
              "until_us bigint", "due_us bigint NOT NULL", "check_us bigint NOT NULL",
+             "job_incarnation text", "awaited_incarnation text",
              "PRIMARY KEY (job_id, scope, relation, table_name)"},
             {{"scope", "(scope)", ""},
              {"ticket", "(table_name, ticket)", "ticket > 0"},

@@ -106,6 +106,7 @@ public:
         const char* postgres, const char* mysql, const char* sqlite) const;
     [[nodiscard]] std::string qualified(std::string_view table) const;
     [[nodiscard]] std::string job_table_key() const;
+    [[nodiscard]] bool is_mysql() const noexcept;
     [[nodiscard]] std::string epoch_milliseconds() const; // the database's time
     [[nodiscard]] std::string on_duplicate(const std::string& key, const std::string& update) const;
     // Selects a row if the table exists in the job table's schema.
@@ -115,7 +116,6 @@ private:
     [[nodiscard]] std::string postgres_schema_name() const; // an expression; see locate()
     [[nodiscard]] std::string mark_registrations() const;
     [[nodiscard]] std::string select_unlisted_tables() const;
-    [[nodiscard]] bool is_mysql() const noexcept;
     [[nodiscard]] std::string text_or_null(std::string_view text) const;
     [[nodiscard]] std::string create(
         std::string_view table, const std::vector<std::string>& columns) const;

@@ -324,7 +324,8 @@ public:
     }
 
     // InnoDB keeps its counter ahead of the rows, but MySQL may report a value that is a day old.
-    std::vector<Probe> id_probes(const TableSql& t, const std::string&) const override {
+    std::vector<Probe> id_probes(
+        const TableSql& t, const std::string&, const ControlSql*) const override {
         const auto type = lower(t.find(Role::id)->type);
         const unsigned bits = type.starts_with("tiny")     ? 8
                               : type.starts_with("small")  ? 16

@@ -437,8 +437,27 @@ public:
             literal(t.name), literal(t.table.column(Role::id)));
     }
 
+    // A finished job leaves the table, but its result and its runs still have its id. `limit` bounds the
+    // number of those that are read.
+    static std::string largest_used_id(
+        const TableSql& t, const ControlSql* control, std::string_view limit) {
+        auto in_table = fmt::format("(SELECT max({}) FROM {})", t.id, t.name);
+        if (control == nullptr) return in_table;
+        const auto largest = [&](std::string_view table, const char* column, const char* prefix,
+                                 const char* time) {
+            return fmt::format(
+                "(SELECT max(CAST(substring({0} FROM '^{1}([0-9]{{1,18}})$') AS bigint)) FROM"
+                " (SELECT {0} FROM {2} WHERE table_name = {3} ORDER BY {4} DESC LIMIT {5}) AS used)",
+                column, prefix, control->qualified(table), control->job_table_key(), time, limit);
+        };
+        return fmt::format(
+            "greatest({}, {}, {})", in_table, largest(promises_table, "scope", "job:", "check_us"),
+            largest(history_table, "job_id", "", "ended_us"));
+    }
+
     // A sequence is read as it is now, and the rows as they were before, so a concurrent push does no harm.
-    std::vector<Probe> id_probes(const TableSql& t, const std::string& sequence) const override {
+    std::vector<Probe> id_probes(
+        const TableSql& t, const std::string& sequence, const ControlSql* control) const override {
         if (sequence.empty()) return {};
         const auto& type = t.find(Role::id)->type;
         const std::int64_t type_limit = type == "smallint"  ? INT16_MAX
@@ -449,7 +468,7 @@ public:
             " least(seqmax, {}) AS rowq_limit FROM {}, pg_sequence WHERE seqrelid = to_regclass({})"
             " AND seqincrement > 0 AND NOT seqcycle) AS rowq_sequence",
             type_limit, sequence, literal(sequence));
-        const auto largest = fmt::format("(SELECT max({}) FROM {})", t.id, t.name);
+        const auto largest = largest_used_id(t, control, "1000");
         return {
             id_headroom_probe(
                 literal(fmt::format(
@@ -459,9 +478,10 @@ public:
             {.problem = {.check = "ids", .code = "sequence_behind"},
              .severity = Severity::error,
              .message =
-                 "the id sequence is behind the rows, as after an import, so pushes fail or new jobs sort before older ones",
+                 "the id sequence is behind the used ids, as after an import, so pushes fail, or new jobs get the ids of finished ones",
              .facts = {{"next id", "CAST(rowq_next AS text)"}, {"largest id", largest}},
-             .fix = literal(fmt::format("SELECT setval({}, {})", literal(sequence), largest)),
+             .fix = literal(fmt::format(
+                 "SELECT setval({}, {})", literal(sequence), largest_used_id(t, control, "ALL"))),
              .from = state + " WHERE rowq_next <= " + largest,
              .reads_table = true}};
     }

@@ -150,9 +150,10 @@ public:
     [[nodiscard]] virtual std::optional<std::string> id_sequence(const TableSql&) const {
         return {};
     }
-    // The checks of the next generated id. They use none up. `t` needs its catalog.
+    // The checks of the next generated id. They use none up. `t` needs its catalog. The control
+    // tables are null if they cannot be read.
     [[nodiscard]] virtual std::vector<Probe> id_probes(
-        const TableSql&, const std::string& /*sequence*/) const {
+        const TableSql&, const std::string& /*sequence*/, const ControlSql*) const {
         return {};
     }
 

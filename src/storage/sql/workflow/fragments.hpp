@@ -11,11 +11,12 @@ namespace rowq::detail::sql {
 
 // In the order of WorkflowSql::values(). The key comes first.
 inline std::vector<std::string> promise_columns() {
-    return {"scope",    "name",    "state",     "value", "changed_us", "keep_ms",
-            "check_us", "ordinal", "job_group", "queue", "kind",       "dead_letter"};
+    return {"scope",   "name",      "state", "value", "changed_us",  "keep_ms",    "check_us",
+            "ordinal", "job_group", "queue", "kind",  "dead_letter", "incarnation"};
 }
 inline std::vector<std::string> wait_columns() {
-    return {"job_id", "scope", "relation", "ticket", "ordinal", "until_us", "due_us", "check_us"};
+    return {"job_id",   "scope",  "relation", "ticket",          "ordinal",
+            "until_us", "due_us", "check_us", "job_incarnation", "awaited_incarnation"};
 }
 
 inline Value in_microseconds(Timestamp time) {

@@ -16,12 +16,18 @@ Statement select_jobs(
 }
 
 Statement select_markers(const WorkflowSql& w, std::span<const Id> ids) {
+    // The text of MySQL's timestamp depends on the time zone of the session, which may be the application's.
+    const auto* created_at = w.table().find(Role::created_at);
+    const bool is_stable = created_at != nullptr &&
+                           !(w.control().is_mysql() && created_at->type.starts_with("timestamp"));
+    const auto incarnation = is_stable ? w.table().incarnation() : "''";
     std::vector<Sql> list;
     for (std::size_t i = 0; i < std::bit_ceil(ids.size()); ++i)
         list.push_back(id_value(w, ids[std::min(i, ids.size() - 1)]));
     return w.table().statement(
-        "SELECT " + w.table().id + ", " + marked_headers(w.table()) + " AS rowq_headers FROM " +
-        w.table().name + " WHERE " + w.table().id + " IN (" + separated(list, ", ") + ")");
+        "SELECT " + w.table().id + ", " + marked_headers(w.table()) + " AS rowq_headers, " +
+        incarnation + " AS rowq_created_at FROM " + w.table().name + " WHERE " + w.table().id +
+        " IN (" + separated(list, ", ") + ")");
 }
 
 Statement select_oldest_job(const WorkflowSql& w) {

@@ -10,7 +10,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_jobs(
     const WorkflowSql& w, std::span<const Id> ids, PromiseLock lock = {},
     std::string_view from = {});
-// Selects the id and marked_headers() of these jobs.
+// Selects the id, marked_headers() and the incarnation of these jobs, in any session.
 [[nodiscard]] Statement select_markers(const WorkflowSql& w, std::span<const Id> ids);
 // Selects when the oldest job was pushed that is unfinished, or has failed and has steps:
 // a value of created_at or, without that

@@ -10,6 +10,11 @@ Statement waits_of(const WorkflowSql& w, NameList jobs, bool only_active) {
         w.waits_where(is_named_in("job_id", jobs) + (only_active ? " AND ticket + 0 > 0" : "")));
 }
 
+Statement waits_between(const WorkflowSql& w, const std::string& job, NameList owners) {
+    return w.table().statement(
+        w.waits_where("job_id = " + Sql::value(job) + " AND " + is_named_in("scope", owners)));
+}
+
 Statement parent_waits_of(const WorkflowSql& w, const std::string& job) {
     return w.table().statement(
         w.waits_where("job_id = " + Sql::value(job) + " AND relation + 0 IN (1, 2)"));

@@ -6,6 +6,8 @@
 namespace rowq::detail::sql {
 
 [[nodiscard]] Statement waits_of(const WorkflowSql& w, NameList jobs, bool only_active);
+[[nodiscard]] Statement waits_between(
+    const WorkflowSql& w, const std::string& job, NameList owners);
 [[nodiscard]] Statement parent_waits_of(const WorkflowSql& w, const std::string& job);
 [[nodiscard]] Statement active_waits_for(const WorkflowSql& w, NameList owners);
 [[nodiscard]] Statement waiting_for(

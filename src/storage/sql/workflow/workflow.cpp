@@ -33,7 +33,8 @@ WorkflowSql::WorkflowSql(ControlSql control, TableSpec table, Catalog catalog)
     };
     resolve_promises = inserts(
         promises_, promise, 2,
-        std::vector<std::string>{"state", "value", "changed_us", "check_us", "dead_letter"},
+        std::vector<std::string>{
+            "state", "value", "changed_us", "check_us", "incarnation", "dead_letter"},
         fmt::format(
             "({0}.dead_letter = {1} AND ({2} IS NULL OR {3} <> {4})) IS NOT TRUE", promises_table,
             incoming("queue"), incoming("dead_letter"), incoming("state"),
@@ -43,7 +44,10 @@ WorkflowSql::WorkflowSql(ControlSql control, TableSpec table, Catalog catalog)
                "INSERT INTO {} (due_us, id, subjects, table_name) VALUES ({}, {}, {}, {})",
                control_.qualified(wakeups_table), t_.dialect.placeholder(1),
                t_.dialect.placeholder(2), t_.dialect.placeholder(3), control_.job_table_key())));
-    add_waits = inserts(waits_, wait, 3, {});
+    add_waits = inserts(
+        waits_, wait, 3, std::vector<std::string>{"awaited_incarnation", "job_incarnation"},
+        fmt::format(
+            "COALESCE({}.job_incarnation, '') <> {}", waits_table, incoming("job_incarnation")));
     replace_waits = inserts(waits_, wait, 3, NameList(wait).subspan(3));
 }
 
@@ -92,11 +96,12 @@ db::Parameters WorkflowSql::values(const Promise& promise) {
         null_if_empty(promise.job_group),
         null_if_empty(promise.queue),
         null_if_empty(promise.kind),
-        null_if_empty(promise.note)};
+        null_if_empty(promise.note),
+        null_if_empty(promise.incarnation)};
 }
 
 db::Parameters WorkflowSql::values(const Wait& wait) {
-    return {
+    return std::vector<Value>{
         wait.job,
         wait.owner,
         static_cast<std::int64_t>(wait.relation),
@@ -104,7 +109,9 @@ db::Parameters WorkflowSql::values(const Wait& wait) {
         wait.ordinal,
         wait.until ? in_microseconds(*wait.until) : Value(),
         in_microseconds(wait.due_at),
-        in_microseconds(wait.check_at)};
+        in_microseconds(wait.check_at),
+        null_if_empty(wait.job_incarnation),
+        null_if_empty(wait.awaited_incarnation)};
 }
 
 std::vector<Promise> WorkflowSql::read_promises(const db::Result& rows) {
@@ -119,7 +126,7 @@ std::vector<Promise> WorkflowSql::read_promises(const db::Result& rows) {
              std::chrono::floor<milliseconds>(
                  clamped_time<milliseconds>(row[5]).time_since_epoch()),
              clamped_time<microseconds>(row[6]), as_integer(row[7]).value_or(0), text(8), text(9),
-             text(10), text(11)});
+             text(10), text(11), text(12)});
     }
     return found;
 }
@@ -134,7 +141,7 @@ std::vector<Wait> WorkflowSql::read_waits(const db::Result& rows) {
              stored_enum(row[2], Wait::Relation::awaits_any, Wait::Relation::after),
              as_integer(row[3]).value_or(0), as_integer(row[4]).value_or(0),
              as_integer(row[5]) ? std::optional(time(row[5])) : std::nullopt, time(row[6]),
-             time(row[7])});
+             time(row[7]), as_text(row[8]).value_or(""), as_text(row[9]).value_or("")});
     }
     return found;
 }

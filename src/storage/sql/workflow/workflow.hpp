@@ -57,6 +57,8 @@ struct Promise {
     // For a dead job, the queue or table to which it was moved. For a done one, why its value was not
     // kept. The column is named dead_letter.
     std::string note = {};
+    // Of the job whose result this is. The job's ending stores it, and until then Reader takes it from the row.
+    std::string incarnation = {};
 };
 
 // A row of rowq_waits. It outlasts the wait, to keep the promise from expiring.
@@ -77,6 +79,8 @@ struct Wait {
     std::optional<Timestamp> until = {}; // the timeout
     Timestamp due_at = {};               // the job is not due before this, even if its wait ends
     Timestamp check_at = {};             // the timeout, or when retention looks at it next
+    // A wait means the job that had the id when it began. Each is empty if it is unknown.
+    std::string job_incarnation = {}, awaited_incarnation = {};
 
     [[nodiscard]] bool is_for_parent() const noexcept {
         return relation == Relation::after || relation == Relation::after_any;
@@ -133,7 +137,8 @@ public:
     Inserts add_promises;     // keeps an existing row, which is then not counted as changed
     Inserts replace_promises; // for a push: a row with this key is that of an earlier job
     Inserts resolve_promises; // for a transition, unless it is one in the job's dead-letter queue
-    Inserts add_waits, replace_waits;
+    Inserts add_waits; // keeps an existing row, but takes it over from an earlier job with this id
+    Inserts replace_waits;
     Inserts add_wakeup; // of one row; see wakeup_values()
 
 private:

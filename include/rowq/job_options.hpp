@@ -35,6 +35,8 @@ struct KindOptions : JobOptions {
     bool is_fallback = false;
     std::vector<std::shared_ptr<Middleware>> middleware;
     HandlerCall call;
+    std::optional<std::string> death_hook_kind;
+    std::string death_hook_queue;
 };
 
 } // namespace rowq::detail
@@ -66,9 +68,9 @@ public:
         return handle();
     }
 
-    /// Lets a job expire instead of starting it for the first time, if it has been due for this long.
-    /// PushOptions::expires takes precedence. Requires the control tables, and a `due_at` or
-    /// `created_at` column; see docs/guides/expiry.md.
+    /// Lets a job expire instead of running it, from this long after its first attempt was due.
+    /// PushOptions::expires takes precedence. Requires the control tables, and either `due_at` and
+    /// `attempt` columns or `created_at`; see docs/guides/expiry.md.
     /// @param limit 1 ms to 100 years. Default: jobs never expire.
     Handle& expires(std::chrono::milliseconds limit) {
         job_options().expires = limit;

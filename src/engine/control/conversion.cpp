@@ -1,6 +1,6 @@
 #include "engine/control/conversion.hpp"
 
-#include "engine/claim/file_lock/file_lock_claims.hpp"
+#include "foundation/base/stable_hash.hpp"
 #include "engine/control/installation.hpp"
 #include "engine/control/shared_state.hpp"
 #include "engine/history/settings.hpp"
@@ -148,7 +148,7 @@ private:
                                      return one.name == "declared";
                                  }) > 0;
         const auto found = schema_.read(
-            sql_.select_progress, {table, fmt::format("{:x}", claim::lock_number({name}))});
+            sql_.select_progress, {table, fmt::format("{:x}", stable_hash({name}))});
         const auto progress = found.rows() > 0 ? text(found.at(0, 0)) : "";
         return db::make_call(
             sql_.update_schedule,

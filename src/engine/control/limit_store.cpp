@@ -1,6 +1,6 @@
 #include "engine/control/limit_store.hpp"
 
-#include "engine/claim/file_lock/file_lock_claims.hpp"
+#include "foundation/base/stable_hash.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/conflict_retry.hpp"
 
@@ -118,7 +118,7 @@ std::string digest_of(const Limit& limit) {
     const auto values = fmt::format(
         "{} {} {} {}", limit.concurrency.value_or(0), rate.jobs, rate.period.count(),
         rate.burst.value_or(0));
-    return fmt::format("{:x}", claim::lock_number({values}));
+    return fmt::format("{:x}", stable_hash({values}));
 }
 
 void LimitStore::set(const Limit& limit) const {

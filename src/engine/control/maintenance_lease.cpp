@@ -1,6 +1,6 @@
 #include "engine/control/maintenance_lease.hpp"
 
-#include "engine/claim/file_lock/file_lock_claims.hpp"
+#include "foundation/base/stable_hash.hpp"
 
 #include <fmt/format.h>
 
@@ -30,7 +30,7 @@ std::string MaintenanceLease::elect() {
 void MaintenanceLease::write(const SharedState& tables, bool takes_part, Time now) try {
     auto profile = takes_part ? profile_ : "";
     if (takes_part && profile.empty())
-        profile = fmt::format("{:x}", claim::lock_number({settings_, tables.current_user()}));
+        profile = fmt::format("{:x}", stable_hash({settings_, tables.current_user()}));
     std::unique_lock lock(mutex_);
     profile_ = profile;
     const auto winner = elect();

@@ -1,6 +1,6 @@
 #include "engine/cron/definition.hpp"
 
-#include "engine/claim/file_lock/file_lock_claims.hpp"
+#include "foundation/base/stable_hash.hpp"
 #include "engine/cron/timing.hpp"
 #include "foundation/base/json_object.hpp"
 #include "foundation/base/value_conversions.hpp"
@@ -214,7 +214,7 @@ Schedule decode_definition(std::string_view text) {
 }
 
 std::string digest_of(const Schedule& schedule) {
-    return fmt::format("{:x}", claim::lock_number({encode_definition(schedule), schedule.payload}));
+    return fmt::format("{:x}", stable_hash({encode_definition(schedule), schedule.payload}));
 }
 
 } // namespace rowq::detail::cron

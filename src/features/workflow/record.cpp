@@ -37,6 +37,12 @@ bool RecordKey::may_belong_to(std::string_view text, std::string_view incarnatio
            (key->incarnation == incarnation || key->incarnation.empty() || incarnation.empty());
 }
 
+bool RecordKey::lifts_deadline(std::string_view text, std::string_view incarnation) {
+    const auto key = parse(text);
+    return key && (key->type == Type::entry || key->type == Type::no_deadline) &&
+           may_belong_to(text, incarnation);
+}
+
 std::string CallName::label() const {
     return key.empty() ? name : fmt::format("{}[{}]", name, key);
 }

@@ -1,5 +1,6 @@
 #include "features/workflow/wake_pass.hpp"
 
+#include "features/workflow/death_hooks.hpp"
 #include "features/workflow/effects.hpp"
 #include "features/workflow/wakeups.hpp"
 #include "storage/sql/claims/settlement.hpp"
@@ -34,8 +35,7 @@ std::string failure_reason(const std::string& parent, const Promise* outcome) {
 Verdict judge(std::span<const Wait> waits, const Promises& outcomes, Timestamp now) {
     Verdict verdict;
     for (const auto& wait : waits) {
-        const auto found = outcomes.find(wait.owner);
-        const Promise* outcome = found == outcomes.end() ? nullptr : &found->second;
+        const Promise* outcome = find_awaited(outcomes, wait);
         const bool is_pending = outcome != nullptr ? outcome->state == ResultState::pending
                                                    : !wait.owner.starts_with(owner::job) &&
                                                          !wait.owner.starts_with(owner::job_group);
@@ -135,8 +135,8 @@ WakePass::Plan WakePass::plan(const Names& jobs) {
     for (auto& [key, its] : waits) {
         auto verdict = judge(its, outcomes_, now_);
         // Another worker may see the job, or have the description that is needed to let it fail.
-        const bool can_fail =
-            store_.described().has_dead_state() && sql_.table().has(Role::headers);
+        const bool can_fail = actor_ == Actor::worker && store_.described().has_dead_state() &&
+                              sql_.table().has(Role::headers);
         if (!rows.contains(key) || (verdict.kind == Verdict::Kind::failed && !can_fail)) {
             if (verdict.kind != Verdict::Kind::waits) skip(key);
             continue;
@@ -174,9 +174,9 @@ void WakePass::plan_expiries(const StoredJobs& rows, Plan& planned) {
                                         : job.marker.expires_at && deadlines_.contains(key))
             candidates.emplace(key, job);
     }
-    const auto started = reader_.started(candidates);
+    const auto lifted = reader_.with_lifted_deadline(candidates);
     for (const auto& [key, job] : candidates) {
-        if (started.contains(key) || !store_.may_run_again(job)) continue;
+        if (lifted.contains(key) || !store_.may_run_again(job)) continue;
         if (job.marker.is_overdue(now_))
             planned[key] = {lifecycle::Event::expire};
         else
@@ -208,7 +208,7 @@ bool WakePass::are_groups_complete(std::span<const Wait> waits) {
 
 // Under the lock of a job's row, an unchanged version proves that the plan is for its present wait.
 void WakePass::apply(const Plan& planned) {
-    // A worker that has claimed an overdue job expires it, unless it crashes or gives the job back.
+    // A claimed job is left to its worker, but may return to the queue after a failure or a crash.
     constexpr std::chrono::seconds claimed_job_delay{5};
     if (planned.empty()) return;
     Names keys;
@@ -233,16 +233,26 @@ void WakePass::apply(const Plan& planned) {
         else if (expires || versions.contains({key, one.waits.front().version}))
             change(job->second, one);
     }
-    std::vector<Id> expired;
-    for (const auto& one : changes_) {
-        if (one.event == lifecycle::Event::expire) expired.push_back(one.job.id);
-    }
-    if (store_.recorder)
-        records_ = store_.recorder->records_of(
-            *in_, sql_.table(), lifecycle::Event::expire, expired, {.now = now_});
+    if (store_.recorder) record_endings();
 }
 
-// Returns the jobs to expire that no worker holds, and that have still not started.
+void WakePass::record_endings() {
+    std::map<lifecycle::Event, std::vector<Id>> by_event;
+    std::map<Id, std::string> reasons;
+    for (const auto& one : changes_) {
+        by_event[one.event].push_back(one.job.id);
+        reasons[one.job.id] = one.reason;
+    }
+    for (const auto& [event, ids] : by_event) {
+        for (auto& record :
+             store_.recorder->records_of(*in_, sql_.table(), event, ids, {.now = now_})) {
+            record->run.error = reasons[record->run.job];
+            records_.push_back(std::move(record));
+        }
+    }
+}
+
+// Returns the jobs to expire that no worker holds, and whose deadline still applies.
 std::set<std::string> WakePass::confirm_expiries(const Plan& planned, StoredJobs locked) {
     std::erase_if(locked, [&](const auto& one) {
         const auto plan = planned.find(one.first);
@@ -253,10 +263,10 @@ std::set<std::string> WakePass::confirm_expiries(const Plan& planned, StoredJobs
     std::vector<Id> ids;
     for (const auto& one : locked) ids.push_back(one.second.id);
     std::set<std::string> confirmed;
-    for (const auto& id :
-         guard_.emplace(*store_.database(), sql_.table()).unclaimed(*in_, ids, now_))
+    for (const auto& id : guard_.emplace(*store_.database(), sql_.table())
+                              .unclaimed(*in_, ids, store_.broker_time()))
         confirmed.insert(rowq::to_string(id));
-    for (const auto& key : reader_.started(locked)) confirmed.erase(key);
+    for (const auto& key : reader_.with_lifted_deadline(locked)) confirmed.erase(key);
     return confirmed;
 }
 
@@ -268,6 +278,13 @@ void WakePass::change(const StoredJob& job, const Planned& planned) {
     query::Inputs inputs{.id = job.id};
     EventDetails details;
     std::shared_ptr<const query::Failure> failure;
+    if (transition->effects.pushes_death_hook) {
+        if (!death_hooks_)
+            death_hooks_ =
+                control::read_death_hooks(reader_.read(sql::select_death_hooks(sql_.control())));
+        if (!can_honour(*death_hooks_, t.table, job.queue)) return skip(rowq::to_string(job.id));
+        details.death_hook = find_death_hook(*death_hooks_, job.queue, job.kind);
+    }
     if (lifecycle::has_ended(next)) {
         failure = query::failure_record(
             t.table, sql::failure_limits(t),
@@ -275,11 +292,11 @@ void WakePass::change(const StoredJob& job, const Planned& planned) {
         inputs.failure = failure.get();
         details.value = planned.reason;
     } else {
-        inputs.due_at = std::max(planned.waits.front().due_at, now_);
+        inputs.due_at = std::max(planned.waits.front().due_at, store_.broker_time());
     }
     effects_.push_back(store_.bound(sql::change_job(sql_, next), std::move(inputs)));
     add_event_effects(store_, planned.event, job, effects_, std::move(details));
-    changes_.push_back({job, planned.event});
+    changes_.push_back({job, planned.event, planned.reason});
 }
 
 void WakePass::skip(const std::string& job, std::chrono::seconds delay) {

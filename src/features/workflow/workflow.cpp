@@ -1,12 +1,14 @@
 // The broker's workflow component, and the public classes of <rowq/workflow.hpp>.
 #include "features/workflow/workflow.hpp"
 
+#include "features/workflow/death_hooks.hpp"
 #include "features/workflow/signals.hpp"
 #include "features/workflow/step_functions.hpp"
 #include "features/workflow/waits.hpp"
 #include "features/workflow/wakeups.hpp"
 #include "storage/db/conflict_retry.hpp"
 #include "storage/db/user_session.hpp"
+#include "storage/query/server_clock.hpp"
 #include "storage/sql/workflow/promises.hpp"
 
 #include <rowq/text.hpp>
@@ -52,16 +54,25 @@ void require_deadlines(Store& store) {
     if (!store.described().has(Role::due_at) && !store.described().has(Role::created_at))
         store.reject(
             "`expires` counts from a job's due time: describe a due_at or created_at column");
+    if (store.described().has(Role::due_at) && !store.described().has(Role::attempt))
+        store.reject(
+            "`expires` counts from when a job's first attempt was due: describe an attempt column, or set the deadline in the push");
 }
 
-// A job's own deadline takes precedence. A worker without this setting stores no starts, so an earlier
-// attempt counts as one. A lease that has expired does not, because the job may only have been prefetched.
-void add_deadline_of_kind(
-    const consume::JobPolicy& policy, const Content& job, std::optional<Marker>& marker) {
-    const int settled_attempts = job.attempt - (job.lease_expired ? 2 : 1);
-    if (!policy.expires || !job.due_at || settled_attempts > 0) return;
-    if (!marker) marker.emplace();
-    if (!marker->expires_at) marker->expires_at = *job.due_at + *policy.expires;
+// Broker::check() may have added the subscription before.
+void add_death_rules(
+    const consume::SubscriptionConfig& config, const control::DeathHooks& hooks,
+    control::DeathRules& rules) {
+    const auto& dead_letter = config.options->dead_letter;
+    if (!dead_letter.empty() &&
+        std::ranges::count(rules.dead_letters, dead_letter, &sql::DeadLetter::name) == 0)
+        rules.dead_letters.push_back({dead_letter, !config.table.moves_dead_letters_to_queue()});
+    rules.hooks.insert(hooks.begin(), hooks.end());
+    for (const auto& kind : config.handler.kinds) {
+        for (const auto& name : kind.names) {
+            if (!kind.death_hook_kind) rules.kinds_without_hook.insert({config.queue, name});
+        }
+    }
 }
 
 class Workflows final : public broker::Component {
@@ -70,27 +81,28 @@ public:
     ~Workflows() override { connections_->detach(); }
 
     consume::Attach attach_to(const consume::SubscriptionConfig& config) override {
-        const auto& table = table_for(config.table);
+        auto& table = table_for(config.table);
         const auto& dead_letter = config.options->dead_letter;
-        if (!dead_letter.empty() && !config.table.moves_dead_letters_to_queue())
-            table.resolver->add_dead_letter_table(dead_letter);
         const auto context = std::make_shared<const RunContext>(RunContext{
-            table.store, table.resolver, dead_letter, bool(config.handler.call_batch),
-            config.options->inbox != nullptr,
+            table.store, table.resolver, dead_letter, death_hooks_of(*table.store, config),
+            bool(config.handler.call_batch),
             [connections = connections_] { return connections->reserve(); },
             std::make_shared<TestReplays>(replays_)});
-        const auto* policies = config.policies.has_deadlines() ? &config.policies : nullptr;
-        if (policies != nullptr) require_deadlines(*table.store);
-        return [context,
-                policies](Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
+        add_death_rules(config, context->death_hooks, table.rules);
+        if (config.policies.has_deadlines()) require_deadlines(*table.store);
+        return [context, policies = &config.policies](
+                   Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
+            const auto& policy = policies->of(job);
             auto marker = is_asked_for ? Marker() : Marker::take_from(job.headers);
             if (marker && !marker->table.empty() &&
                 marker->table != sql::lower(context->store->described().relation()))
                 marker->expires_at.reset();
-            if (policies != nullptr && !is_asked_for)
-                add_deadline_of_kind(policies->of(job), job, marker);
-            if (!marker && context->replays->covers(job.id)) marker.emplace();
-            return marker ? std::make_shared<Run>(context, job, std::move(*marker)) : nullptr;
+            const bool has_hook =
+                find_death_hook(context->death_hooks, job.queue, job.kind) != nullptr;
+            if (!marker && (policy.expires || has_hook || context->replays->covers(job.id)))
+                marker.emplace();
+            return marker ? std::make_shared<Run>(context, job, std::move(*marker), policy)
+                          : nullptr;
         };
     }
 
@@ -98,6 +110,11 @@ public:
         return [store = table_for(table).store](const Id& job, int attempt) {
             return read_renewed_attempts(*store, job, attempt);
         };
+    }
+
+    void declare(bool uses_control_tables) override {
+        for (const auto& table : tables_)
+            table.second.resolver->declare(table.second.rules, uses_control_tables);
     }
 
     void replay_after_steps(bool enabled) override { *replays_ = enabled; }
@@ -130,16 +147,18 @@ private:
     struct JobTable {
         std::shared_ptr<Store> store;
         std::shared_ptr<Resolver> resolver;
+        control::DeathRules rules;
     };
 
     // Subscriptions that describe the same roles and order share one.
-    const JobTable& table_for(const TableSpec& described) {
+    JobTable& table_for(const TableSpec& described) {
         std::set<Role> roles;
         for (const auto& column : described.columns()) roles.insert(column.role);
         auto& table = tables_[{described.name(), roles, described.ordering()}];
         if (table.store) return table;
-        table.store =
-            std::make_shared<Store>(core_.database(), core_.clock(), core_.notifier(), described);
+        table.store = std::make_shared<Store>(
+            core_.database(), query::estimated_clock(*core_.database()), core_.notifier(),
+            described, core_.clock());
         table.resolver = std::make_shared<Resolver>(
             core_.shared_runtime(), core_.poll_of(described.name()), table.store,
             Resolver::Callbacks{
@@ -203,10 +222,13 @@ db::Results run_within(
         auto& handler = static_cast<db::HandlerTransaction&>(Access::state(*within.tx));
         handler.after_commit(wake);
         return handler.run(db::library_of(database->kind()), [&](db::Transaction& in) {
-            store.statements([&](const std::string& text) { return store.read(in, text); });
+            const auto read = [&](const std::string& text) { return store.read(in, text); };
+            store.statements(read);
+            store.confirm_time(read);
             return work(in);
         });
     }
+    store.confirm_time();
     db::Results results;
     const auto work_and_finish = [&](db::Transaction& in) {
         results = work(in);
@@ -261,18 +283,17 @@ bool send_event(
     store->check_name("an event", name);
     store->check_duration("the time to keep an event", keep);
     store->check_value("the event's value", value);
-    const auto now = store->now();
-    const Promise event{
+    Promise event{
         .owner = owner::of(owner::event, name),
         .state = ResultState::done,
         .value = std::string(value),
-        .changed_at = now,
         .keep = keep,
-        .check_at = now + keep,
-        .ordinal = store->next_serial(),
         .note = std::string(chosen_keep ? event_expires_on_time : "")};
     const auto results =
         change_promise(store, within, event.owner, [&](const sql::WorkflowSql& sql) {
+            event.changed_at = store->now();
+            event.check_at = event.changed_at + keep;
+            event.ordinal = store->next_serial();
             Effects changes{Store::insert(sql.add_promises, event)};
             if (within.client != nullptr)
                 changes.push_back(store->bound(sql::select_promise(sql, event)));

@@ -20,6 +20,7 @@ struct ControlTypes {
         "table_name " + control.pick("text", "varchar(64)", "text COLLATE NOCASE") + " NOT NULL";
     std::string queue = "queue " + control.pick("text", "varchar(255)", "text") + " NOT NULL";
     std::string id = "id " + control.pick("text", "varchar(64)", "text") + " NOT NULL";
+    std::string key = " " + control.pick("text COLLATE \"C\"", "varbinary(300)", "text");
     std::string bytes = control.pick("bytea", "mediumblob", "blob");
 };
 
@@ -98,7 +99,7 @@ std::vector<TableDefinition> run_history_tables(const ControlTypes& t) {
           "outcome " + name + " NOT NULL", "queue " + name + " NOT NULL", "kind " + name,
           "partition_key text", "unique_key text", "worker text", "priority bigint",
           "run_us bigint", "wait_us bigint", "truncated integer", "error text", "log " + text,
-          "headers " + text, "payload " + t.bytes},
+          "headers " + text, "payload " + t.bytes, "incarnation " + t.control.pick("text", "varchar(16)", "text")},
          "table_name, ended_us, writer",
          {{"job_id", "(job_id, ended_us, writer)", ""},
           {"kind", "(kind, ended_us, writer)", "kind IS NOT NULL"},
@@ -116,24 +117,24 @@ std::vector<TableDefinition> unique_job_tables(const ControlTypes& t) {
           "job_id " + t.control.pick("text", "varbinary(767)", "text"),
           "end_us bigint NOT NULL DEFAULT 0"},
          "unique_key, queue, table_name",
-         {{"end_us", "(end_us)", ""}}}};
+         {{"end_us", "(end_us)", ""}, {"job_id", "(job_id)", ""}}}};
 }
 
+// sql::Promise and sql::Wait explain the columns.
 std::vector<TableDefinition> workflow_tables(const ControlTypes& t) {
-    const auto key = " " + t.control.pick("text COLLATE \"C\"", "varbinary(300)", "text");
     return {
         {promises_table,
-         {t.table_name, "scope" + key + " NOT NULL", "name" + key + " NOT NULL",
+         {t.table_name, "scope" + t.key + " NOT NULL", "name" + t.key + " NOT NULL",
           "state integer NOT NULL", "value " + t.bytes, "changed_us bigint NOT NULL",
           "keep_ms bigint NOT NULL", "check_us bigint NOT NULL", "ordinal bigint NOT NULL",
-          "job_group" + key, "queue text", "kind text", "dead_letter text"},
+          "job_group" + t.key, "queue text", "kind text", "dead_letter text", "incarnation text", "value_error text", "has_fixed_end integer", "call_type text", "call_name text", "call_key text", "call_use bigint", "failed_attempts bigint", "until_us bigint"},
          "scope, name, table_name",
          {{"job_group", "(job_group, state, ordinal)", "job_group IS NOT NULL"},
           {"check_us", "(table_name, check_us)", ""}}},
         {waits_table,
-         {t.table_name, "job_id" + key + " NOT NULL", "scope" + key + " NOT NULL",
+         {t.table_name, "job_id" + t.key + " NOT NULL", "scope" + t.key + " NOT NULL",
           "relation integer NOT NULL", "ticket bigint NOT NULL", "ordinal bigint NOT NULL",
-          "until_us bigint", "due_us bigint NOT NULL", "check_us bigint NOT NULL"},
+          "until_us bigint", "due_us bigint NOT NULL", "check_us bigint NOT NULL", "job_incarnation text", "awaited_incarnation text"},
          "job_id, scope, relation, table_name",
          {{"scope", "(scope)", ""},
           {"ticket", "(table_name, ticket)", "ticket > 0"},
@@ -142,6 +143,12 @@ std::vector<TableDefinition> workflow_tables(const ControlTypes& t) {
          {t.table_name, "due_us bigint NOT NULL", t.id,
           "subjects " + t.control.pick("bytea", "blob", "blob") + " NOT NULL"},
          "table_name, due_us, id"}};
+}
+
+std::vector<TableDefinition> death_rule_tables(const ControlTypes& t) {
+    return {{dead_letters_table, {t.table_name, "name" + t.key + " NOT NULL", "is_table integer NOT NULL"}, "table_name, name, is_table"},
+        {death_hooks_table, {t.table_name, "queue" + t.key + " NOT NULL", "kind" + t.key + " NOT NULL",
+              "hook_kind text NOT NULL", "hook_queue text NOT NULL", "copied_columns text NOT NULL"}, "table_name, queue, kind"}};
 }
 
 std::string record_version(const ControlSql& control, int version, int compatible_since) {
@@ -158,7 +165,7 @@ std::vector<TableDefinition> baseline_tables(const ControlSql& control) {
     std::vector<TableDefinition> tables;
     for (const auto topic :
          {setup_tables, worker_tables, limit_and_schedule_tables, run_history_tables,
-          unique_job_tables, workflow_tables})
+          unique_job_tables, workflow_tables, death_rule_tables})
         std::ranges::move(topic(types), std::back_inserter(tables));
     return tables;
 }

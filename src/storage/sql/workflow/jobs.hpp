@@ -1,6 +1,7 @@
 // The statements with which workflows read and change the job table.
 #pragma once
 
+#include "storage/sql/control/death_rules.hpp"
 #include "storage/sql/workflow/workflow.hpp"
 
 namespace rowq::detail::sql {
@@ -9,7 +10,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_jobs(
     const WorkflowSql& w, std::span<const Id> ids, PromiseLock lock = {},
     std::string_view from = {});
-// Selects the id and marked_headers() of these jobs.
+// Selects the id, marked_headers() and the incarnation of these jobs, in any session.
 [[nodiscard]] Statement select_markers(const WorkflowSql& w, std::span<const Id> ids);
 // Selects when the oldest job was pushed that is unfinished, or has failed and has steps:
 // a value of created_at or, without that
@@ -17,5 +18,8 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_oldest_job(const WorkflowSql& w);
 // Applies change_to() to the job Parameter::id.
 [[nodiscard]] Statement change_job(const WorkflowSql& w, lifecycle::State state);
+// Inserts the hook's job for the job Parameter::id. The columns that it does not copy have the
+// parameters of a push.
+[[nodiscard]] Statement insert_death_hook(const WorkflowSql& w, const DeathHook& hook);
 
 } // namespace rowq::detail::sql

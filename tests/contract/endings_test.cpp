@@ -1,0 +1,343 @@
+// How jobs end: deadlines, dead letters and death hooks, and the clock and the identity that they go by.
+#include "contract/workflow_fixture.hpp"
+
+#include <mutex>
+#include <set>
+
+namespace rowq::test { namespace {
+
+class Endings : public WorkflowFixture {
+protected:
+    // Moves the deadlines into the past, and makes the wake-ups for them due.
+    void pass_deadlines() {
+        session().run(
+            postgres() ? R"(UPDATE jobs SET headers = replace(headers::text, '"20', '"19')::jsonb)"
+                       : R"(UPDATE jobs SET headers = replace(headers, '"20', '"19'))");
+        session().run("UPDATE rowq_wakeups SET due_us = 0 WHERE due_us > 0");
+    }
+};
+
+using Deadlines = Endings;
+ROWQ_CASES(Deadlines, cross_section());
+
+TEST_P(Deadlines, stop_retries_and_snoozes_unless_the_journal_has_an_entry) {
+    const auto ids =
+        publisher->push_many({"fails", "snoozes", "steps"}, {.keep_result = 1h, .expires = 1h});
+    const auto handler = [&](Text job, const Delivery& delivery) {
+        if (job == "steps") Workflow(delivery).step("charge", [] {});
+        if (!broken) return ack();
+        return job == "snoozes" ? snooze(2h) : retry_after(2h);
+    };
+    work(handler);
+    ASSERT_TRUE(eventually_reported(Event::Kind::settled, 3));
+    workers.reset();
+    pass_deadlines();
+    admin().retry_now({.ids = {ids[0], ids[2]}});
+    broken = false;
+    work(handler);
+    const auto results = results_of(ids);
+    EXPECT_EQ(results[0].state, expired);
+    EXPECT_EQ(results[1].state, expired);
+    EXPECT_EQ(results[2].state, done);
+}
+
+TEST_P(Deadlines, let_a_running_handler_finish) {
+    const auto id = push("x", {.expires = 2s});
+    work([&](Text) { ++runs, gate.wait(); }, 1);
+    ASSERT_TRUE(eventually([&] { return runs == 1; }));
+    Publisher<std::string> unserved(*console, table, "unserved");
+    const auto later = unserved.push("", {.keep_result = 1h, .expires = 2s});
+    ASSERT_EQ(client->result(later, soon).state, expired);
+    gate.open();
+    EXPECT_EQ(client->result(id, soon).state, done);
+}
+
+TEST_P(Deadlines, of_a_worker_count_from_the_first_attempt_and_again_from_a_redrive) {
+    const auto id = push("", {.kind = "code", .due_at = Clock().now() - 2h});
+    Kinds kinds;
+    auto code = kinds.add("code", [&](Text) { return ++runs < 3 ? retry_after(1h) : ack(); });
+    code.expires(3h);
+    work(kinds);
+    ASSERT_TRUE(eventually_reported(Event::Kind::settled));
+    code.expires(1h); // as if two more hours had passed
+    work(kinds);
+    const auto retry = [&] { return admin().retry_now({.ids = {id}}) == 1; };
+    ASSERT_TRUE(eventually(retry));
+    ASSERT_EQ(client->result(id, soon).state, expired);
+    ASSERT_TRUE(eventually([&] { return admin().redrive({.ids = {id}}) == 1; }));
+    ASSERT_TRUE(eventually(retry));
+    EXPECT_EQ(client->result(id, soon).state, done);
+}
+
+using DuplicatePushes = Endings;
+ROWQ_CASES(DuplicatePushes, cases_of(ClaimStrategy::lease));
+
+TEST_P(DuplicatePushes, get_the_result_of_the_existing_job_or_are_refused) {
+    for (const auto window : {0h, 1h}) {
+        const auto push_key = [&](Text key, const PushOptions& with) {
+            return publisher
+                ->push_unique(
+                    key + std::to_string(window.count()), key, {.window = window, .push = with})
+                .id;
+        };
+        push_key("plain", {});
+        expect_error(ErrorCode::invalid_config, "none is kept", [&] {
+            return push_key("plain", {.keep_result = 1h});
+        });
+        const auto first = push_key("kept", {.keep_result = 1h});
+        EXPECT_EQ(push_key("kept", {.keep_result = 1h}), first);
+    }
+}
+
+class StoredDeadLetters : public Endings {
+protected:
+    void kill_job_in(Text queue, Text destination) {
+        const auto before = recorder->count(Event::Kind::settled);
+        workers.emplace(broker())
+            .subscribe(table, queue, [](Text) { return dead_letter(); })
+            .dead_letter(destination);
+        workers->start();
+        ASSERT_TRUE(eventually_reported(Event::Kind::settled, before + 1));
+        workers.reset();
+    }
+    void expect_dead(const std::vector<Id>& ids) {
+        std::int64_t counted = 0;
+        for (const auto& queue : admin().stats().queues) {
+            counted += queue.dead.value;
+            EXPECT_EQ(queue.due.value, 0);
+        }
+        EXPECT_EQ(counted, std::ssize(ids));
+        EXPECT_EQ(admin().list({.filter = {.state = JobState::dead}}).jobs.size(), ids.size());
+        for (const auto& id : ids) {
+            const auto explained = admin().explain(id);
+            EXPECT_EQ(explained.job.value().state, JobState::dead);
+            EXPECT_EQ(explained.reasons.at(0).code, "dead");
+        }
+    }
+};
+ROWQ_CASES(StoredDeadLetters, cases_of(ClaimStrategy::lease));
+
+TEST_P(StoredDeadLetters, are_known_to_all_readers_after_their_workers_have_gone) {
+    std::vector<Id> ids;
+    for (const auto* destination : {"failed", "it's over"}) {
+        ids.push_back(publisher->push("x"));
+        kill_job_in("q", destination);
+        expect_dead(ids);
+    }
+    EXPECT_EQ(admin().error_groups().size(), 1U);
+    EXPECT_EQ(admin().redrive({}), 2);
+    EXPECT_EQ(rows("jobs WHERE queue = 'q'"), 2);
+}
+
+TEST_P(StoredDeadLetters, include_tables_unless_they_are_dropped_or_shared) {
+    session().run("DROP TABLE jobs; DELETE FROM rowq_tables");
+    for (const auto* name : {"jobs", "dead1", "dead2"}) create_table(database(), name);
+    table = jobs({.queue = false});
+    for (const int id : {1, 2}) {
+        add({.id = id});
+        kill_job_in("", "dead" + std::to_string(id));
+    }
+    expect_dead({1, 2});
+    session().run("DROP TABLE dead1");
+    expect_dead({2});
+    session().run("INSERT INTO rowq_dead_letters VALUES ('other', 'dead2', 1)");
+    expect_dead({});
+}
+
+class DeathHooks : public Endings {
+protected:
+    // Jobs of the kind "import" die. Their hooks say what they have seen.
+    Kinds importing(Text hook_queue = "") {
+        Kinds kinds;
+        kinds.add("import", [](Text) { throw JobFailure("no file", dead_letter()); })
+            .on_death("failed", hook_queue);
+        kinds.add("failed", [this](Text job, const Delivery& hook) {
+            const auto death = Death::of(hook).value();
+            const std::lock_guard lock(mutex_);
+            seen_.insert(fmt::format(
+                "{} {} {} {} {}: {}", rowq::to_string(death.id), death.kind, job,
+                rowq::to_string(death.state), death.attempt, death.error));
+        });
+        return kinds;
+    }
+    void expect_hooks(const std::multiset<std::string>& expected) {
+        EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, expected.size()))
+            << recorder->troubles();
+        workers.reset();
+        EXPECT_EQ(seen_, expected);
+        EXPECT_EQ(rows("jobs WHERE kind = 'failed'"), 0);
+    }
+    void serve_another_queue() {
+        workers.emplace(broker()).subscribe(table, "other", [](Text) {});
+        workers->start();
+    }
+
+private:
+    std::mutex mutex_;
+    std::multiset<std::string> seen_;
+};
+ROWQ_EVERY_CASE(DeathHooks);
+
+TEST_P(DeathHooks, follow_a_failure_an_expiry_and_a_failed_parent_but_no_cancel) {
+    const auto parent = push("a", {.kind = "import"});
+    push("b", {.kind = "import", .after = {parent}});
+    push("c", {.kind = "import", .expires = 1h});
+    admin().cancel(push("d", {.kind = "import"}));
+    publisher->push("plain", {.kind = "import"});
+    pass_deadlines();
+    work(importing());
+    expect_hooks(
+        {"1 import a dead 1: no file", "2 import b dead 0: its parent job 1 is dead",
+         "3 import c expired 0: expired before it started", "5 import plain dead 1: no file"});
+    EXPECT_EQ(
+        rows("rowq_history WHERE job_id = '2' AND outcome = 'dead' AND error LIKE 'its parent%'"),
+        1);
+}
+
+TEST_P(DeathHooks, commit_with_the_death_or_not_at_all) {
+    session().run(
+        sqlite()
+            ? "CREATE TRIGGER no_hooks BEFORE INSERT ON jobs WHEN NEW.kind = 'failed' BEGIN SELECT RAISE(ABORT, 'no'); END"
+            : "ALTER TABLE jobs ADD CONSTRAINT no_hooks CHECK (kind <> 'failed')");
+    publisher->push("a", {.kind = "import"});
+    work(importing());
+    ASSERT_TRUE(eventually_reported(Event::Kind::error));
+    workers.reset();
+    EXPECT_EQ(rows("jobs WHERE failed_at IS NULL"), 1);
+}
+
+using StoredDeathHooks = DeathHooks;
+ROWQ_CASES(StoredDeathHooks, cases_of(ClaimStrategy::lease));
+
+TEST_P(StoredDeathHooks, are_pushed_by_another_service_with_the_columns_of_their_own) {
+    session().run("ALTER TABLE jobs ADD tenant integer");
+    const auto standard = table;
+    use(table.header_column("tenant"));
+    work(importing());
+    workers.reset();
+    const auto ids = push_numbers(
+        30, {.kind = "import",
+             .priority = 3,
+             .headers = R"({"tenant": 7, "user": "ann"})",
+             .keep_result = 1h,
+             .expires = 1ms});
+    use(standard);
+    serve_another_queue();
+    for (const auto& result : results_of(ids)) ASSERT_EQ(result.state, expired);
+    EXPECT_EQ(
+        rows("jobs WHERE kind = 'failed' AND queue = 'q' AND tenant = 7 AND priority = 3"), 30);
+    const auto headers = session().one("SELECT headers FROM jobs WHERE kind = 'failed' LIMIT 1");
+    EXPECT_NE(headers.find("ann"), std::string::npos);
+    EXPECT_EQ(headers.find("rowq_workflow"), std::string::npos);
+}
+
+TEST_P(StoredDeathHooks, are_withdrawn_by_a_worker_that_has_the_kind_without_one) {
+    work(importing());
+    Kinds kinds;
+    kinds.add("import", [](Text) {});
+    work(kinds);
+    serve_another_queue();
+    EXPECT_EQ(client->result(push("", {.kind = "import", .expires = 1ms}), soon).state, expired);
+    EXPECT_EQ(rows("jobs"), 1);
+}
+
+TEST_P(StoredDeathHooks, have_no_hook_of_their_own) {
+    Kinds kinds;
+    kinds.add("ping", [](Text) { return dead_letter(); }).on_death("pong");
+    kinds.add("pong", [](Text) { return dead_letter(); }).on_death("ping");
+    publisher->push("", {.kind = "ping"});
+    work(kinds);
+    ASSERT_TRUE(eventually_reported(Event::Kind::settled, 2));
+    EXPECT_EQ(rows("jobs"), 2);
+}
+
+TEST_P(StoredDeathHooks, stay_out_of_the_dead_letter_queue) {
+    publisher->push("a", {.kind = "import"});
+    workers.emplace(broker()).subscribe(table, "q", importing()).dead_letter("dead");
+    workers->start();
+    expect_hooks({"1 import a dead 1: no file"});
+}
+
+TEST_P(StoredDeathHooks, are_refused_where_they_could_not_run) {
+    use(create_standard_table(*console, {.name = "ordered", .order = Ordering::key}));
+    expect_error(ErrorCode::invalid_config, "another queue", [&] { work(importing()); });
+    publisher->push("a", {.kind = "import", .partition_key = "k"});
+    work(importing("hooks"));
+    ASSERT_TRUE(eventually_reported(Event::Kind::settled));
+    EXPECT_EQ(rows("ordered WHERE queue = 'hooks' AND partition_key = 'k'"), 1);
+    workers.reset();
+    session().run(
+        "DELETE FROM ordered; CREATE UNIQUE INDEX one_per_key ON ordered (partition_key)");
+    expect_error(ErrorCode::invalid_config, "unique index", [&] { work(importing("hooks")); });
+}
+
+class WrongClocks : public Endings {
+protected:
+    struct ShiftedClock : Clock {
+        [[nodiscard]] Timestamp now() const override { return Clock::now() + by.load(); }
+        std::atomic<std::chrono::minutes> by{};
+    };
+    const std::shared_ptr<ShiftedClock> shifted = std::make_shared<ShiftedClock>();
+};
+ROWQ_CASES(WrongClocks, cases_of(ClaimStrategy::lease));
+
+TEST_P(WrongClocks, of_a_worker_delete_and_expire_nothing) {
+    const auto kept = push("kept");
+    for (const auto* payload : {"old", "bad", "bad"}) push(payload);
+    work_on_graphs();
+    ASSERT_TRUE(eventually_reported(Event::Kind::settled, 4));
+    workers.emplace(database().url(), options().clock(shifted))
+        .subscribe(table, "q", [](Text) {})
+        .keep_dead(10s);
+    session().run("UPDATE jobs SET failed_at = '2100-01-01 00:00:00'");
+    workers->start();
+    shifted->by = 100 * 365 * 24h;
+    session().run("UPDATE rowq_promises SET check_us = 0, changed_us = 0 WHERE scope = 'job:2';"
+                  "UPDATE jobs SET failed_at = '2000-01-01 00:00:00' WHERE id = 4");
+    EXPECT_EQ(client->result(push("code", {.expires = 1h}), soon).state, done);
+    ASSERT_TRUE(eventually([&] {
+        return rows("rowq_promises WHERE scope = 'job:2'") + rows("jobs WHERE id = 4") == 0;
+    }));
+    EXPECT_EQ(value_of(kept), "kept");
+    EXPECT_EQ(rows("jobs WHERE id = 3"), 1);
+}
+
+TEST_P(WrongClocks, of_a_producer_shorten_no_deadline_or_window) {
+    shifted->by = -10min;
+    Broker producer(database().url(), options().clock(shifted));
+    const auto id =
+        Publisher<std::string>(producer, table, "q")
+            .push_unique(
+                "k", "code", {.window = 5min, .push = {.keep_result = 1h, .expires = 5min}})
+            .id;
+    work_on_graphs();
+    EXPECT_EQ(value_of(id), "code");
+    EXPECT_EQ(publisher->push_unique("k", "", {.window = 5min}).outcome, PushOutcome::duplicate);
+}
+
+using WrongHostClock = Endings;
+ROWQ_CASES(WrongHostClock, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+// A test cannot set the host's clock, so it shadows the server's through search_path.
+TEST_P(WrongHostClock, is_corrected_by_a_push_and_by_the_poll) {
+    session().run(
+        "CREATE SCHEMA wrong; CREATE TABLE wrong.by AS SELECT interval '0' AS span;"
+        "CREATE FUNCTION wrong.clock_timestamp() RETURNS timestamptz LANGUAGE sql AS "
+        "'SELECT pg_catalog.clock_timestamp() + span FROM wrong.by';"
+        "ALTER DATABASE " +
+        session().one("SELECT current_database()") +
+        " SET search_path = wrong, pg_catalog, public");
+    const auto early = push("", {.delay = 30min, .expires = 1h});
+    work_on_graphs();
+    session().run("UPDATE wrong.by SET span = '90 min'");
+    ASSERT_EQ(client->result(early, soon).state, expired);
+    auto producer = broker();
+    EXPECT_EQ(
+        value_of(Publisher<std::string>(producer, table, "q")
+                     .push("code", {.keep_result = 1h, .expires = 5min})),
+        "code");
+}
+
+}} // namespace rowq::test

@@ -292,11 +292,11 @@ TEST_P(WrongClocks, of_a_worker_delete_and_expire_nothing) {
     session().run("UPDATE jobs SET failed_at = '2100-01-01 00:00:00'");
     workers->start();
     shifted->by = 100 * 365 * 24h;
-    session().run("UPDATE rowq_promises SET check_us = 0, changed_us = 0 WHERE scope = 'job:2';"
+    session().run("UPDATE rowq_promises SET check_us = 0, changed_us = 0 WHERE owner = 'job:2';"
                   "UPDATE jobs SET failed_at = '2000-01-01 00:00:00' WHERE id = 4");
     EXPECT_EQ(client->result(push("code", {.expires = 1h}), soon).state, done);
     ASSERT_TRUE(eventually([&] {
-        return rows("rowq_promises WHERE scope = 'job:2'") + rows("jobs WHERE id = 4") == 0;
+        return rows("rowq_promises WHERE owner = 'job:2'") + rows("jobs WHERE id = 4") == 0;
     }));
     EXPECT_EQ(value_of(kept), "kept");
     EXPECT_EQ(rows("jobs WHERE id = 3"), 1);

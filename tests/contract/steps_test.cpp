@@ -266,7 +266,7 @@ TEST_P(DurableStepsOnLeases, in_a_crowd_notice_each_cancel_takeover_and_earlier_
     for (const auto& job : held) Workflow(job.second).step("earlier", [] { return "e"; });
     const auto store_first = [&] {
         session().run(
-            "UPDATE rowq_promises SET name = replace(name, ':j0:', ':j1:'), kind = 'first' WHERE kind = 'earlier'");
+            "UPDATE rowq_promises SET name = replace(name, ':j0:', ':j1:'), call_name = 'first' WHERE call_name = 'earlier'");
     };
     EXPECT_EQ(run_all("first", store_first), std::string(jobs, 'e'));
     const auto stop_some = [&] {
@@ -785,8 +785,8 @@ TEST_P(DurableStepsOnLeases, notice_a_function_that_ends_their_transaction) {
 TEST_P(DurableStepsOnLeases, do_not_pass_an_error_of_the_database_off_as_their_failure) {
     session().run(
         sqlite()
-            ? "CREATE TRIGGER no BEFORE INSERT ON rowq_promises WHEN new.kind = 'charge' BEGIN SELECT RAISE(ABORT, 'no'); END"
-            : "ALTER TABLE rowq_promises ADD CHECK (kind <> 'charge')");
+            ? "CREATE TRIGGER no BEFORE INSERT ON rowq_promises WHEN new.call_name = 'charge' BEGIN SELECT RAISE(ABORT, 'no'); END"
+            : "ALTER TABLE rowq_promises ADD CHECK (call_name <> 'charge')");
     run(
         [&](Flow flow) {
             try {
@@ -818,7 +818,7 @@ TEST_P(DurableStepsOnLeases, find_the_events_and_signals_that_came_during_a_long
     for (const auto* value : {"signal", "unconsumed"}) client->send_signal(job, "s", value);
     for (int day = 0; day <= 24; day += 3, testing.advance(72h)) testing.wait_until_quiet(soon);
     EXPECT_EQ(trace(), "event - signal");
-    EXPECT_EQ(own.run("SELECT scope FROM rowq_promises").size(), 0U);
+    EXPECT_EQ(own.run("SELECT owner FROM rowq_promises").size(), 0U);
 }
 
 TEST_P(DurableStepsOnLeases, a_group_finishes_without_a_member_that_is_removed) {

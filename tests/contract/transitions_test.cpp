@@ -335,7 +335,7 @@ private:
             0)
             return "wake-ups are due";
         std::map<std::string, std::string> promises, slots;
-        for (const auto& row : session().rows("SELECT scope, state FROM rowq_promises"))
+        for (const auto& row : session().rows("SELECT owner, state FROM rowq_promises"))
             promises[row[0]] = row[1];
         for (const auto& row :
              session().rows("SELECT id, unique_slot FROM jobs WHERE unique_slot IS NOT NULL"))

@@ -183,7 +183,7 @@ TEST_P(WorkflowDiagnosis, shows_workflows_and_finds_the_waits_that_nothing_ends)
         (std::set<std::string>{
             "job_group_left_open: g", "job_group_left_open: h", "long_event_wait: 3",
             "waiting_for_nothing: 2", "wake_overdue: 6"}));
-    EXPECT_EQ(session().number("SELECT state FROM rowq_promises WHERE scope = 'job:5'"), 0);
+    EXPECT_EQ(session().number("SELECT state FROM rowq_promises WHERE owner = 'job:5'"), 0);
 
     for (const char* name : {"rowq_promises", "rowq_waits"}) {
         session().run(fmt::format("DROP TABLE {}", name));

@@ -129,7 +129,7 @@ protected:
     // Does what an ack does, but wakes nothing.
     void finish(const Id& job) {
         session().run(fmt::format(
-            "UPDATE rowq_promises SET state = 1 WHERE scope = 'job:{0}'; DELETE FROM jobs WHERE id = {0}",
+            "UPDATE rowq_promises SET state = 1 WHERE owner = 'job:{0}'; DELETE FROM jobs WHERE id = {0}",
             rowq::to_string(job)));
     }
     Id dependent_of_a_finished_job() {
@@ -159,10 +159,10 @@ protected:
     }
     bool all_wake() {
         return eventually(
-            soon, [&] { return rows("rowq_waits WHERE ticket > 0") == 0; }, often);
+            soon, [&] { return rows("rowq_waits WHERE version > 0") == 0; }, often);
     }
     long long promises(Text owner) {
-        return rows("rowq_promises WHERE scope LIKE " + literal(owner));
+        return rows("rowq_promises WHERE owner LIKE " + literal(owner));
     }
     static rowq::Table<void> bare(Text name) {
         return rowq::table(name)
@@ -547,8 +547,7 @@ TEST_P(WorkflowSafeguards, a_batch_has_neither_steps_nor_waits) {
 TEST_P(WorkflowSafeguards, an_event_after_the_timeout_loses_however_late_the_worker_looks) {
     const auto crashed = take_new();
     EXPECT_THROW(Workflow(crashed).wait_for_event("paid", 1h), Suspended);
-    session().run(
-        "UPDATE rowq_promises SET dead_letter = 'e 1 0 1' WHERE kind = 'paid'"); // in 1970
+    session().run("UPDATE rowq_promises SET until_us = 1 WHERE call_name = 'paid'"); // in 1970
     const auto job = take_over();
     client->send_event("paid");
     EXPECT_FALSE(Workflow(job).wait_for_event("paid", 1h));
@@ -581,12 +580,12 @@ TEST_P(WorkflowSafeguards, signals_keep_their_job_and_their_order_and_a_stale_wo
 TEST_P(WorkflowLocks, a_signal_that_another_wait_is_consuming_is_not_received_twice) {
     const auto job = take_new();
     client->send_signal(1, "s", "first");
-    const auto first = session().one("SELECT name FROM rowq_promises WHERE scope LIKE 'signal:%'");
+    const auto first = session().one("SELECT name FROM rowq_promises WHERE owner LIKE 'signal:%'");
     client->send_signal(1, "s", "second");
     const auto rival = database().connect();
     rival->run("BEGIN");
     rival->run(
-        "DELETE FROM rowq_promises WHERE scope = 'signal:s\n1' AND name = " + literal(first));
+        "DELETE FROM rowq_promises WHERE owner = 'signal:s\n1' AND name = " + literal(first));
     auto received =
         std::async(std::launch::async, [&] { return Workflow(job).wait_for_signal("s"); });
     EXPECT_TRUE(eventually([&] {
@@ -688,13 +687,13 @@ TEST_P(WorkflowLocks, an_uncommitted_push_keeps_its_parents_from_retention) {
         const auto owner = "job:" + rowq::to_string(parent);
         if (ends_first) finish(parent);
         session().run(
-            "UPDATE rowq_promises SET check_us = check_us * 2 WHERE scope <> " + literal(owner));
+            "UPDATE rowq_promises SET check_us = check_us * 2 WHERE owner <> " + literal(owner));
         Workflow(job).step("push after " + owner, [&](Tx& tx) {
             publisher->push(tx, "child", {.delay = 1h, .after = {parent}});
             if (!ends_first) finish(parent);
             // MySQL locks only a parent that has ended. Its retention waits for the push, and gives up.
             const auto unlocked = session().rows(
-                "SELECT 1 FROM rowq_promises WHERE scope = " + literal(owner) +
+                "SELECT 1 FROM rowq_promises WHERE owner = " + literal(owner) +
                 " FOR UPDATE SKIP LOCKED");
             EXPECT_EQ(unlocked.empty(), postgres() || ends_first);
             EXPECT_TRUE(!error_of([&] { prune(); }) || mysql());
@@ -746,7 +745,7 @@ TEST_P(WorkflowSafeguards, a_group_expires_only_after_its_last_member_and_then_t
     EXPECT_EQ(client->job_group("g").done, 1);
     finish(late);
     session().run(
-        "UPDATE rowq_promises SET check_us = 0; UPDATE rowq_promises SET changed_us = 0 WHERE scope = 'group:g'");
+        "UPDATE rowq_promises SET check_us = 0; UPDATE rowq_promises SET changed_us = 0 WHERE owner = 'group:g'");
     prune(0h);
     EXPECT_EQ(client->job_group("g").done, 2);
     prune();
@@ -761,7 +760,7 @@ TEST_P(WorkflowSafeguards, a_group_expires_only_after_its_last_member_and_then_t
 TEST_P(WorkflowSafeguards, a_large_group_leaves_no_member_to_the_next_one_with_its_name) {
     push_numbers(detail::workflow::page_size + 1, {.job_group = "g"});
     session().run(fmt::format(
-        "UPDATE rowq_promises SET state = {}, check_us = 0 WHERE scope = 'group:g'",
+        "UPDATE rowq_promises SET state = {}, check_us = 0 WHERE owner = 'group:g'",
         static_cast<int>(deleted)));
     prune(0h);
     EXPECT_EQ(promises("group:g"), 1);
@@ -806,7 +805,7 @@ TEST_P(WorkflowRowSecurity, a_hidden_job_is_not_taken_for_a_deleted_one) {
     session().run("ALTER TABLE jobs ENABLE ROW LEVEL SECURITY");
     EXPECT_EQ(client->result(child).state, pending);
     EXPECT_FALSE(resolve(child));
-    EXPECT_EQ(rows("rowq_waits WHERE ticket > 0"), 1);
+    EXPECT_EQ(rows("rowq_waits WHERE version > 0"), 1);
     EXPECT_EQ(take_wakeups(), 1U);
     prune();
     EXPECT_EQ(promises("signal:%"), 1);
@@ -816,7 +815,7 @@ TEST_P(WorkflowRowSecurity, a_forbidden_dead_letter_table_is_not_taken_for_an_em
     client->send_signal(push("x"), "s");
     drop_privileges();
     session().run(
-        "CREATE TABLE letters AS SELECT * FROM jobs; DELETE FROM jobs WHERE id = 1; DELETE FROM rowq_promises WHERE scope = 'job:1'");
+        "CREATE TABLE letters AS SELECT * FROM jobs; DELETE FROM jobs WHERE id = 1; DELETE FROM rowq_promises WHERE owner = 'job:1'");
     auto direct = store();
     direct.write({detail::workflow::register_dead_letter_table(direct, "letters")});
     prune();
@@ -836,7 +835,7 @@ TEST_P(WorkflowLocks, retention_does_not_miss_a_dead_letter_that_moves_back) {
     int nth = 0;
     do
         transfer("jobs", "letters"),
-            session().run("UPDATE rowq_promises SET check_us = 0 WHERE scope LIKE 'signal:%'");
+            session().run("UPDATE rowq_promises SET check_us = 0 WHERE owner LIKE 'signal:%'");
     while (interrupt(
         ++nth, [&] { prune(); }, [&] { transfer("letters", "jobs"); }));
     EXPECT_EQ(promises("signal:%"), 1);
@@ -846,7 +845,7 @@ TEST_P(WorkflowLocks, retention_spares_a_name_that_was_pruned_and_renewed_meanwh
     client->open_job_group("g");
     client->send_event("e", "", 0s);
     session().run(fmt::format(
-        "UPDATE rowq_promises SET state = {}, check_us = 0 WHERE scope = 'group:g'",
+        "UPDATE rowq_promises SET state = {}, check_us = 0 WHERE owner = 'group:g'",
         static_cast<int>(deleted)));
     const auto renew = [&] {
         prune(1h);
@@ -887,18 +886,18 @@ TEST_P(WorkflowSafeguards, every_change_that_can_end_a_wait_leaves_a_wakeup) {
     EXPECT_EQ(leaves([&] { admin().redrive({.ids = {3}}); }), 1U);
     session().run("DELETE FROM jobs WHERE id = 2");
     EXPECT_EQ(leaves([&] { resolve(3); }), 2U) << "for the deleted job and its group";
-    EXPECT_EQ(rows("rowq_waits WHERE ticket > 0"), 0);
+    EXPECT_EQ(rows("rowq_waits WHERE version > 0"), 0);
 }
 
 TEST_P(WorkflowSafeguards, a_pass_does_not_end_a_wait_that_began_after_its_plan) {
     const auto child = dependent_of_a_finished_job();
-    const auto waits_anew = after_the_plan("UPDATE rowq_waits SET ticket = ticket + 1");
+    const auto waits_anew = after_the_plan("UPDATE rowq_waits SET version = version + 1");
     EXPECT_FALSE(resolve(child, waits_anew));
     session().run("UPDATE jobs SET retry_after = created_at"); // its waits look left over
     resolve(child, waits_anew);
-    EXPECT_EQ(rows("rowq_waits WHERE ticket > 0"), 1);
+    EXPECT_EQ(rows("rowq_waits WHERE version > 0"), 1);
     resolve(child);
-    EXPECT_EQ(rows("rowq_waits WHERE ticket > 0"), 0);
+    EXPECT_EQ(rows("rowq_waits WHERE version > 0"), 0);
 }
 
 TEST_P(WorkflowSafeguards, a_pass_does_not_wake_a_job_that_has_ended_after_its_plan) {
@@ -918,9 +917,9 @@ TEST_P(WorkflowSafeguards, a_pass_looks_for_new_members_once_it_has_locked_the_g
     finish(push("first", {.job_group = "g"}));
     push("late");
     const auto callback = push("callback", {.after_job_group = "g"});
-    session().run("UPDATE rowq_promises SET state = 1 WHERE scope = 'group:g'");
+    session().run("UPDATE rowq_promises SET state = 1 WHERE owner = 'group:g'");
     const auto join = [&] {
-        session().run("UPDATE rowq_promises SET job_group = 'g' WHERE scope = 'job:2'");
+        session().run("UPDATE rowq_promises SET job_group = 'g' WHERE owner = 'job:2'");
     };
     EXPECT_FALSE(resolve(callback, {"name = ''", 1, join}));
     EXPECT_EQ(take_wakeups(), 1U);
@@ -985,7 +984,7 @@ TEST_P(WorkflowLocks, the_resolver_comes_back_for_a_job_with_a_locked_result) {
     push("child", {.after = {push("parent")}});
     admin().cancel(1);
     const auto other = database().connect();
-    other->run("BEGIN; SELECT state FROM rowq_promises WHERE scope = 'job:2' FOR UPDATE");
+    other->run("BEGIN; SELECT state FROM rowq_promises WHERE owner = 'job:2' FOR UPDATE");
     start_resolver();
     EXPECT_TRUE(eventually([&] { return rows("rowq_wakeups WHERE due_us > 1") > 0; }));
 }

@@ -326,7 +326,7 @@ TEST_P(Workflows, a_new_release_resumes_with_the_same_steps_and_timeouts) {
     };
     const auto id = push("x");
     work(release(false));
-    ASSERT_TRUE(eventually([&] { return rows("rowq_waits WHERE scope = 'event:deployed'") == 1; }));
+    ASSERT_TRUE(eventually([&] { return rows("rowq_waits WHERE owner = 'event:deployed'") == 1; }));
     workers.reset();
     client->send_event("reply", "late");
     client->send_event("deployed");
@@ -471,7 +471,7 @@ TEST_P(WorkflowsOnLeases, retention_removes_everything_but_only_when_nothing_nee
     EXPECT_EQ(seen, "pmc");
     for (int i = 0; i < 3; ++i) pass_days(2);
     EXPECT_EQ(
-        own.run("SELECT scope FROM rowq_promises UNION ALL SELECT scope FROM rowq_waits").size(),
+        own.run("SELECT owner FROM rowq_promises UNION ALL SELECT owner FROM rowq_waits").size(),
         0U);
 }
 
@@ -488,12 +488,12 @@ TEST_P(WorkflowsOnLeases, a_job_in_a_dead_letter_table_keeps_its_steps_whoever_p
     first.subscribe(described, handler).max_attempts(1).dead_letter("dead").drain();
     first.run();
     const auto steps_after_pruning = [&] {
-        session().run("UPDATE rowq_promises SET check_us = 0 WHERE scope = 'steps:1'");
+        session().run("UPDATE rowq_promises SET check_us = 0 WHERE owner = 'steps:1'");
         auto other = broker();
         other.subscribe(described, handler);
         other.start();
         EXPECT_TRUE(eventually([&] { return rows("rowq_promises WHERE check_us = 0") == 0; }));
-        return rows("rowq_promises WHERE scope = 'steps:1'");
+        return rows("rowq_promises WHERE owner = 'steps:1'");
     };
     EXPECT_EQ(steps_after_pruning(), 1);
     session().run("DROP TABLE dead");
@@ -576,7 +576,7 @@ TEST_P(WorkflowsOnLeases, reading_never_writes) {
     session().run("DELETE FROM jobs");
     EXPECT_EQ(client->result(member).state, deleted);
     EXPECT_EQ(client->job_group("g", soon).failed, 1);
-    EXPECT_EQ(rows("rowq_promises WHERE scope = 'job:1' AND state = 0"), 1);
+    EXPECT_EQ(rows("rowq_promises WHERE owner = 'job:1' AND state = 0"), 1);
 }
 
 TEST_P(WorkflowsOnLeases, a_member_succeeds_although_its_result_is_too_large) {

@@ -231,7 +231,7 @@ private:
     // Reads the stored promises, because a client would correct them by the jobs' rows.
     void read_results() {
         for (const auto& row :
-             session().rows("SELECT scope, state FROM rowq_promises WHERE scope LIKE 'job:%'"))
+             session().rows("SELECT owner, state FROM rowq_promises WHERE owner LIKE 'job:%'"))
             job_with(std::stoll(row[0].substr(4))).stored_result =
                 static_cast<ResultState>(std::stoi(row[1]));
         for (std::size_t i = 0; i + 1 < job_groups_.size(); ++i) {

@@ -158,7 +158,7 @@ TEST(StepRecord, survives_its_row) {
         .failed_attempts = 3,
         .until = Timestamp(5s)};
     const auto read = Record::decode(record.encoded()).value();
-    EXPECT_EQ(read.encoded().note, record.encoded().note);
+    EXPECT_EQ(read.encoded().call, record.encoded().call);
     EXPECT_TRUE(read.call == record.call && read.state == record.state);
     const auto failure = failure_of(read);
     EXPECT_EQ(
@@ -169,7 +169,9 @@ TEST(StepRecord, survives_its_row) {
 TEST(StepRecord, distrusts_rows_and_messages) {
     for (const auto* name : {"", "end", "job:", "job:j:", "job:j-1:"})
         EXPECT_FALSE(Record::decode({.name = name})) << name;
-    EXPECT_EQ(Record::decode({.name = ":j0:", .note = "s 1 -5 x"}).value().failed_attempts, 0);
+    EXPECT_EQ(
+        Record::decode({.name = ":j0:", .call = {.failed_attempts = -5}}).value().failed_attempts,
+        0);
     EXPECT_EQ(as_field(std::string("a\0b", 3)), std::string("a b\0", 4));
 }
 

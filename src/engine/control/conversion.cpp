@@ -1,10 +1,10 @@
 #include "engine/control/conversion.hpp"
 
-#include "foundation/base/stable_hash.hpp"
 #include "engine/control/installation.hpp"
 #include "engine/control/shared_state.hpp"
 #include "engine/history/settings.hpp"
 #include "foundation/base/json_object.hpp"
+#include "foundation/base/stable_hash.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "foundation/runtime/deadline.hpp"
 #include "storage/sql/control/conversion.hpp"
@@ -147,8 +147,8 @@ private:
         const bool is_declared = std::erase_if(*members, [](const JsonMember& one) {
                                      return one.name == "declared";
                                  }) > 0;
-        const auto found = schema_.read(
-            sql_.select_progress, {table, fmt::format("{:x}", stable_hash({name}))});
+        const auto found =
+            schema_.read(sql_.select_progress, {table, fmt::format("{:x}", stable_hash({name}))});
         const auto progress = found.rows() > 0 ? text(found.at(0, 0)) : "";
         return db::make_call(
             sql_.update_schedule,

@@ -1,8 +1,8 @@
 #include "engine/cron/definition.hpp"
 
-#include "foundation/base/stable_hash.hpp"
 #include "engine/cron/timing.hpp"
 #include "foundation/base/json_object.hpp"
+#include "foundation/base/stable_hash.hpp"
 #include "foundation/base/value_conversions.hpp"
 
 #include <rowq/error.hpp>

@@ -43,7 +43,8 @@ void add_result(
         .keep = keep,
         .check_at = now + (is_revived ? default_keep_result : keep),
         .queue = is_revived ? "" : job.queue, // a redrive also applies in a dead-letter queue
-        .note = std::move(details.note),
+        .dead_letter = std::move(details.dead_letter),
+        .value_error = std::move(details.value_error),
         .incarnation = job.incarnation};
     effects.push_back(Store::insert(sql.resolve_promises, result));
     wake_waiters(store, result.owner, effects);

@@ -7,10 +7,11 @@
 
 namespace rowq::detail::workflow {
 
-// What only the cause of an event knows. For `value` and `note`, see Promise.
+// What only the cause of an event knows. For the first three, see Promise.
 struct EventDetails {
     std::optional<std::string> value = {};
-    std::string note = {};
+    std::string dead_letter = {};
+    std::string value_error = {};
     const sql::DeathHook* death_hook = nullptr; // that of the job's kind
     int attempt = 0;                            // see Death
 };

@@ -108,14 +108,16 @@ std::optional<Promise> Reader::corrected(const Promise& promise, const StoredJob
             "its row was deleted, or a worker that keeps no results has finished it");
     } else if (wanted.state == ResultState::pending) {
         // A dead letter looks unfinished, and so does a dead job if the description omits its mark.
-        const bool may_be_dead = promise.note.empty() ? !store_.described().has_dead_state() &&
-                                                            promise.state != ResultState::deleted
-                                                      : job->queue == promise.note;
+        const bool may_be_dead =
+            promise.dead_letter.empty()
+                ? !store_.described().has_dead_state() && promise.state != ResultState::deleted
+                : job->queue == promise.dead_letter;
         if (may_be_dead) return std::nullopt;
     } else if (wanted.state != ResultState::done) {
         wanted.value = job->error;
     }
-    wanted.note.clear();
+    wanted.dead_letter.clear();
+    wanted.value_error.clear();
     wanted.changed_at = store_.now();
     wanted.check_at = wanted.changed_at + wanted.keep;
     return wanted;

@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <sstream>
 
 namespace rowq::detail::workflow {
 
@@ -70,11 +69,9 @@ sql::Promise Record::encoded() const {
         .state = record_states.at(static_cast<std::size_t>(state)),
         .value = value,
         .ordinal = version,
-        .queue = call.key,
-        .kind = call.name,
-        .note = fmt::format(
-            "{} {} {} {}", static_cast<char>(call.type), use, failed_attempts,
-            until.value_or(Timestamp()).time_since_epoch().count())};
+        .call = {
+            std::string(1, static_cast<char>(call.type)), call.name, call.key,
+            static_cast<std::int64_t>(use), failed_attempts, until}};
 }
 
 std::optional<Record> Record::decode(sql::Promise row) {
@@ -88,12 +85,14 @@ std::optional<Record> Record::decode(sql::Promise row) {
         .value = std::move(row.value),
         .version = row.ordinal,
         .stored_as = row.ordinal};
-    char type = 0;
-    std::int64_t until_us = 0;
-    std::istringstream(row.note) >> type >> record.use >> record.failed_attempts >> until_us;
-    record.failed_attempts = std::clamp(record.failed_attempts, 0, INT32_MAX - 1);
-    record.call = {static_cast<CallName::Type>(type), std::move(row.kind), std::move(row.queue)};
-    if (until_us != 0) record.until = clamped_time<std::chrono::microseconds>(until_us);
+    auto& call = row.call;
+    record.call = {
+        static_cast<CallName::Type>(call.type.empty() ? '\0' : call.type.front()),
+        std::move(call.name), std::move(call.key)};
+    record.use = static_cast<std::size_t>(std::max<std::int64_t>(call.use, 1));
+    record.failed_attempts =
+        static_cast<int>(std::clamp<std::int64_t>(call.failed_attempts, 0, INT32_MAX - 1));
+    record.until = call.until;
     return record;
 }
 

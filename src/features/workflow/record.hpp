@@ -16,7 +16,7 @@ struct RecordKey {
         parents = 'f',     // its value has the parents that had failed when the job first asked
         no_deadline = 'b', // the job's deadline was cleared, as by a redrive
         first_due =
-            'd', // `until` is when the first attempt was due; a worker's `expires` counts from it
+            'u', // `until` is when the first attempt was due; a worker's `expires` counts from it
         progress =
             'p', // its value is the latest attempt, other than the first, that has finished a step
     };

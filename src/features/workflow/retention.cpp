@@ -78,10 +78,7 @@ std::map<std::string, Timestamp> needed_groups(Store& store, Reader& reader, con
 // Nothing tells which events a job will wait for. The time between checks grows with the event's age.
 Timestamp event_needed_until(Store& store, const Promise& event, OldestJob& oldest_job) {
     const auto now = store.now(), end = event.changed_at + event.keep;
-    // rowq 0.10 has left no note.
-    const bool has_fixed_end =
-        event.note == event_expires_on_time || event.keep != WorkflowClient::default_keep_event;
-    if (end > now || has_fixed_end || oldest_job.pushed_at(store) > end) return end;
+    if (end > now || event.has_fixed_end || oldest_job.pushed_at(store) > end) return end;
     return now + std::max<Timestamp::duration>(idle_recheck_interval, (now - end) / 4);
 }
 

@@ -9,10 +9,6 @@
 
 namespace rowq::detail::workflow {
 
-// The note of an event whose sender has chosen how long it stays. Any other event also stays for the jobs that
-// were pushed before its time was up.
-inline constexpr std::string_view event_expires_on_time = "expires";
-
 // When the oldest job that may still run was pushed. Finding that out scans the job table, so it is done once a
 // day at most. The time only moves forward, so an old answer just keeps events for longer. Thread safe.
 class OldestJob {

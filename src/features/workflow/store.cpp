@@ -248,7 +248,7 @@ JobResult Store::result_of(const Promise& promise) {
     result.ended_at = promise.changed_at;
     const bool is_done = promise.state == ResultState::done;
     if (is_done) result.value = promise.value;
-    result.error = is_done ? promise.note : promise.value.value_or("");
+    result.error = is_done ? promise.value_error : promise.value.value_or("");
     return result;
 }
 

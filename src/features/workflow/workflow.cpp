@@ -288,7 +288,7 @@ bool send_event(
         .state = ResultState::done,
         .value = std::string(value),
         .keep = keep,
-        .note = std::string(chosen_keep ? event_expires_on_time : "")};
+        .has_fixed_end = chosen_keep.has_value()};
     const auto results =
         change_promise(store, within, event.owner, [&](const sql::WorkflowSql& sql) {
             event.changed_at = store->now();

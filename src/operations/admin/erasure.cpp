@@ -115,7 +115,8 @@ private:
         if (!result.value || result.state == ResultState::deleted)
             return; // that error is rowq's own text
         result.value.reset();
-        if (result.state == ResultState::done) result.note = "an operator has erased its result";
+        if (result.state == ResultState::done)
+            result.value_error = "an operator has erased its result";
         changes.push_back(workflow::Store::insert(workflows_->resolve_promises, result));
     }
 

@@ -157,9 +157,7 @@ std::optional<workflow::Record> read_record(std::span<const Value> row) {
     sql::Promise promise{
         .name = as_text(row[0]).value_or(""),
         .state = static_cast<ResultState>(as_integer(row[4]).value_or(0)),
-        .queue = as_text(row[6]).value_or(""),
-        .kind = as_text(row[7]).value_or(""),
-        .note = as_text(row[5]).value_or("")};
+        .call = sql::StoredCall::read(row.subspan(5))};
     if (as_bool(row[2]) == true) promise.value = as_text(row[1]).value_or("");
     return workflow::Record::decode(std::move(promise));
 }

@@ -32,7 +32,8 @@ inline constexpr std::array control_tables{
     migrations_table,     registrations_table,      pauses_table,   cancel_requests_table,
     workers_table,        maintenance_leases_table, counters_table, limits_table,
     limit_usage_table,    schedules_table,          history_table,  history_settings_table,
-    unique_windows_table, promises_table,           waits_table,    wakeups_table, dead_letters_table, death_hooks_table};
+    unique_windows_table, promises_table,           waits_table,    wakeups_table,
+    dead_letters_table,   death_hooks_table};
 
 // Only rowq 0.11 and earlier versions have this table. Their conversion drops it last.
 inline constexpr std::string_view table_of_0_11 = "rowq_requests";

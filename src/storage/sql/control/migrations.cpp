@@ -94,12 +94,26 @@ std::vector<TableDefinition> run_history_tables(const ControlTypes& t) {
         t.control.pick("text COLLATE \"C\"", "varchar(64)", "text COLLATE NOCASE");
     return {
         {history_table,
-         {"ended_us bigint NOT NULL", "writer integer NOT NULL", "attempt integer NOT NULL",
-          "table_name " + table_name + " NOT NULL", "job_id " + name + " NOT NULL",
-          "outcome " + name + " NOT NULL", "queue " + name + " NOT NULL", "kind " + name,
-          "partition_key text", "unique_key text", "worker text", "priority bigint",
-          "run_us bigint", "wait_us bigint", "truncated integer", "error text", "log " + text,
-          "headers " + text, "payload " + t.bytes, "incarnation " + t.control.pick("text", "varchar(16)", "text")},
+         {"ended_us bigint NOT NULL",
+          "writer integer NOT NULL",
+          "attempt integer NOT NULL",
+          "table_name " + table_name + " NOT NULL",
+          "job_id " + name + " NOT NULL",
+          "outcome " + name + " NOT NULL",
+          "queue " + name + " NOT NULL",
+          "kind " + name,
+          "partition_key text",
+          "unique_key text",
+          "worker text",
+          "priority bigint",
+          "run_us bigint",
+          "wait_us bigint",
+          "truncated integer",
+          "error text",
+          "log " + text,
+          "headers " + text,
+          "payload " + t.bytes,
+          "incarnation " + t.control.pick("text", "varchar(16)", "text")},
          "table_name, ended_us, writer",
          {{"job_id", "(job_id, ended_us, writer)", ""},
           {"kind", "(kind, ended_us, writer)", "kind IS NOT NULL"},
@@ -124,20 +138,39 @@ std::vector<TableDefinition> unique_job_tables(const ControlTypes& t) {
 std::vector<TableDefinition> workflow_tables(const ControlTypes& t) {
     return {
         {promises_table,
-         {t.table_name, "scope" + t.key + " NOT NULL", "name" + t.key + " NOT NULL",
-          "state integer NOT NULL", "value " + t.bytes, "changed_us bigint NOT NULL",
-          "keep_ms bigint NOT NULL", "check_us bigint NOT NULL", "ordinal bigint NOT NULL",
-          "job_group" + t.key, "queue text", "kind text", "dead_letter text", "incarnation text", "value_error text", "has_fixed_end integer", "call_type text", "call_name text", "call_key text", "call_use bigint", "failed_attempts bigint", "until_us bigint"},
-         "scope, name, table_name",
+         {t.table_name,
+          "owner" + t.key + " NOT NULL",
+          "name" + t.key + " NOT NULL",
+          "state integer NOT NULL",
+          "value " + t.bytes,
+          "changed_us bigint NOT NULL",
+          "keep_ms bigint NOT NULL",
+          "check_us bigint NOT NULL",
+          "ordinal bigint NOT NULL",
+          "job_group" + t.key,
+          "queue text",
+          "kind text",
+          "dead_letter text",
+          "incarnation text",
+          "value_error text",
+          "has_fixed_end integer",
+          "call_type text",
+          "call_name text",
+          "call_key text",
+          "call_use bigint",
+          "failed_attempts bigint",
+          "until_us bigint"},
+         "owner, name, table_name",
          {{"job_group", "(job_group, state, ordinal)", "job_group IS NOT NULL"},
           {"check_us", "(table_name, check_us)", ""}}},
         {waits_table,
-         {t.table_name, "job_id" + t.key + " NOT NULL", "scope" + t.key + " NOT NULL",
-          "relation integer NOT NULL", "ticket bigint NOT NULL", "ordinal bigint NOT NULL",
-          "until_us bigint", "due_us bigint NOT NULL", "check_us bigint NOT NULL", "job_incarnation text", "awaited_incarnation text"},
-         "job_id, scope, relation, table_name",
-         {{"scope", "(scope)", ""},
-          {"ticket", "(table_name, ticket)", "ticket > 0"},
+         {t.table_name, "job_id" + t.key + " NOT NULL", "owner" + t.key + " NOT NULL",
+          "relation integer NOT NULL", "version bigint NOT NULL", "ordinal bigint NOT NULL",
+          "until_us bigint", "due_us bigint NOT NULL", "check_us bigint NOT NULL",
+          "job_incarnation text", "awaited_incarnation text"},
+         "job_id, owner, relation, table_name",
+         {{"owner", "(owner)", ""},
+          {"version", "(table_name, version)", "version > 0"},
           {"check_us", "(table_name, check_us)", ""}}},
         {wakeups_table,
          {t.table_name, "due_us bigint NOT NULL", t.id,
@@ -146,9 +179,14 @@ std::vector<TableDefinition> workflow_tables(const ControlTypes& t) {
 }
 
 std::vector<TableDefinition> death_rule_tables(const ControlTypes& t) {
-    return {{dead_letters_table, {t.table_name, "name" + t.key + " NOT NULL", "is_table integer NOT NULL"}, "table_name, name, is_table"},
-        {death_hooks_table, {t.table_name, "queue" + t.key + " NOT NULL", "kind" + t.key + " NOT NULL",
-              "hook_kind text NOT NULL", "hook_queue text NOT NULL", "copied_columns text NOT NULL"}, "table_name, queue, kind"}};
+    return {
+        {dead_letters_table,
+         {t.table_name, "name" + t.key + " NOT NULL", "is_table integer NOT NULL"},
+         "table_name, name, is_table"},
+        {death_hooks_table,
+         {t.table_name, "queue" + t.key + " NOT NULL", "kind" + t.key + " NOT NULL",
+          "hook_kind text NOT NULL", "hook_queue text NOT NULL", "copied_columns text NOT NULL"},
+         "table_name, queue, kind"}};
 }
 
 std::string record_version(const ControlSql& control, int version, int compatible_since) {
@@ -236,7 +274,7 @@ std::string select_registered_tables(const ControlSql& control) {
 
 std::string select_tables_with_waiting_jobs(const ControlSql& control) {
     return "SELECT DISTINCT table_name FROM " + control.qualified(waits_table) +
-           " WHERE ticket > 0";
+           " WHERE version > 0";
 }
 
 std::string select_any_row(const ControlSql& control, std::string_view table) {

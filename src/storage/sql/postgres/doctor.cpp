@@ -453,7 +453,7 @@ public:
                 column, prefix, control->qualified(table), control->job_table_key(), time, limit);
         };
         return fmt::format(
-            "greatest({}, {}, {})", in_table, largest(promises_table, "scope", "job:", "check_us"),
+            "greatest({}, {}, {})", in_table, largest(promises_table, "owner", "job:", "check_us"),
             largest(history_table, "job_id", "", "ended_us"));
     }
 

@@ -266,7 +266,7 @@ Statement select_possibly_crashed(const TableSql& t, std::span<const Id> ids) {
 Statement select_any_step(const TableSql& t, const ControlSql& control, const Id& job) {
     return t.statement(
         "SELECT 1 FROM " + control.qualified(promises_table) +
-        " WHERE scope = " + Sql::value(owner::of(owner::steps, rowq::to_string(job))) +
+        " WHERE owner = " + Sql::value(owner::of(owner::steps, rowq::to_string(job))) +
         " AND (name LIKE '%:j%' OR name LIKE '%:b%')" +
         " AND (table_name = " + control.job_table_key() + ") IS TRUE LIMIT 1");
 }

@@ -144,6 +144,9 @@ std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const Contro
     begin("pauses and cancels");
     need(pauses_table, {"SELECT", "DELETE"});
     need(cancel_requests_table, {"SELECT", "DELETE"});
+    begin("dead letters and death hooks");
+    need(death_hooks_table, every);
+    need(dead_letters_table, {"SELECT", "INSERT", "UPDATE"});
     begin("limits", limits_table);
     need(limit_usage_table, every);
     begin("schedules", schedules_table);
@@ -153,8 +156,6 @@ std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const Contro
     need(promises_table, {"INSERT", "UPDATE", "DELETE"});
     need(waits_table, every);
     need(wakeups_table, every);
-    need(death_hooks_table, every);
-    need(dead_letters_table, {"SELECT", "INSERT", "UPDATE"});
     if (!t.has(Role::unique_key)) return all;
     begin("unique jobs");
     need_on(t.name, t.column(Role::unique_slot), {"UPDATE", "DELETE"});

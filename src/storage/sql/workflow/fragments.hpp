@@ -11,11 +11,14 @@ namespace rowq::detail::sql {
 
 // In the order of WorkflowSql::values(). The key comes first.
 inline std::vector<std::string> promise_columns() {
-    return {"scope",   "name",      "state", "value", "changed_us",  "keep_ms",    "check_us",
-            "ordinal", "job_group", "queue", "kind",  "dead_letter", "incarnation"};
+    return {"owner",     "name",        "state",       "value",       "changed_us",
+            "keep_ms",   "check_us",    "ordinal",     "job_group",   "queue",
+            "kind",      "dead_letter", "value_error", "incarnation", "has_fixed_end",
+            "call_type", "call_name",   "call_key",    "call_use",    "failed_attempts",
+            "until_us"};
 }
 inline std::vector<std::string> wait_columns() {
-    return {"job_id",   "scope",  "relation", "ticket",          "ordinal",
+    return {"job_id",   "owner",  "relation", "version",         "ordinal",
             "until_us", "due_us", "check_us", "job_incarnation", "awaited_incarnation"};
 }
 

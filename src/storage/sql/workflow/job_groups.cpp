@@ -39,15 +39,15 @@ Statement blocking_members(const WorkflowSql& w, NameList group_owners) {
     std::vector<std::string> probes;
     for (const auto state : {pending, dropped, dead, cancelled, deleted, expired})
         probes.push_back(fmt::format(
-            "(SELECT '{state}' || scope FROM {promises}{hint}"
-            " WHERE job_group = SUBSTR(rowq_group.scope, {start}) AND state = {state} AND {table}"
+            "(SELECT '{state}' || owner FROM {promises}{hint}"
+            " WHERE job_group = SUBSTR(rowq_group.owner, {start}) AND state = {state} AND {table}"
             " ORDER BY job_group DESC, state DESC, ordinal DESC LIMIT 1)",
             fmt::arg("state", state_code(state)), fmt::arg("promises", w.promises()),
             fmt::arg("hint", w.control().pick("", " FORCE INDEX (rowq_promises_job_group)", "")),
             fmt::arg("start", owner::job_group.size() + 1), fmt::arg("table", w.in_table())));
     return w.table().statement(
-        "SELECT scope, COALESCE(" + joined(probes, ", ") + ") FROM " + w.promises() +
-        " AS rowq_group" + where({is_named_in("scope", group_owners), w.in_table()}));
+        "SELECT owner, COALESCE(" + joined(probes, ", ") + ") FROM " + w.promises() +
+        " AS rowq_group" + where({is_named_in("owner", group_owners), w.in_table()}));
 }
 
 Statement leave_job_group(const WorkflowSql& w, const Promise& member, Timestamp now) {

@@ -32,14 +32,14 @@ Statement select_markers(const WorkflowSql& w, std::span<const Id> ids) {
 
 Statement select_oldest_job(const WorkflowSql& w) {
     if (!w.table().has(Role::created_at))
-        return "SELECT min(changed_us) FROM " + w.promises() + " WHERE scope LIKE 'steps:%' AND " +
+        return "SELECT min(changed_us) FROM " + w.promises() + " WHERE owner LIKE 'steps:%' AND " +
                w.in_table();
     const auto in_relation_to_done = [&](const char* comparison) {
         return job_state({w.table()}) + comparison +
                std::to_string(static_cast<int>(JobState::done));
     };
     const Sql is_unfinished = in_relation_to_done(" < "), has_failed = in_relation_to_done(" > ");
-    const Sql has_steps = "EXISTS (SELECT 1 FROM " + w.promises() + " WHERE scope = 'steps:' || " +
+    const Sql has_steps = "EXISTS (SELECT 1 FROM " + w.promises() + " WHERE owner = 'steps:' || " +
                           w.table().as_text(w.table().name + "." + w.table().id) + " AND " +
                           w.in_table() + ")";
     return w.table().statement(

@@ -6,7 +6,7 @@ namespace rowq::detail::sql {
 
 Statement select_promises(
     const WorkflowSql& w, NameList owners, bool with_values, PromiseLock lock) {
-    Sql condition = is_named_in("scope", owners);
+    Sql condition = is_named_in("owner", owners);
     if (lock != PromiseLock::none)
         condition << " AND name = '' AND " << w.key_end(); // locks no gap
     Sql text = w.promises_where(condition, with_values, "PRIMARY");
@@ -20,24 +20,24 @@ Statement select_promises(
 
 Statement select_promise(const WorkflowSql& w, const Promise& key) {
     return w.table().statement(w.promises_where(
-        "scope = " + Sql::value(key.owner) + " AND name = " + Sql::value(key.name), true));
+        "owner = " + Sql::value(key.owner) + " AND name = " + Sql::value(key.name), true));
 }
 
 Statement select_first_promise(const WorkflowSql& w, const std::string& owner) {
     return w.table().statement(
-        w.promises_where("scope = " + Sql::value(owner), true) + " ORDER BY ordinal, name LIMIT 1");
+        w.promises_where("owner = " + Sql::value(owner), true) + " ORDER BY ordinal, name LIMIT 1");
 }
 
 Statement select_promises_ending_in(
     const WorkflowSql& w, const std::string& owner, const std::string& end_of_name) {
     return w.table().statement(w.promises_where(
-        "scope = " + Sql::value(owner) + " AND name LIKE " + Sql::value("%" + end_of_name), true));
+        "owner = " + Sql::value(owner) + " AND name LIKE " + Sql::value("%" + end_of_name), true));
 }
 
 Statement last_ordinal(const WorkflowSql& w, const std::string& owner) {
     return w.table().statement(
         "SELECT max(ordinal) FROM " + w.promises() +
-        where({"scope = " + Sql::value(owner), w.in_table()}));
+        where({"owner = " + Sql::value(owner), w.in_table()}));
 }
 
 Statement promises_to_check(const WorkflowSql& w, Timestamp now, std::size_t limit) {
@@ -49,10 +49,10 @@ Statement promises_to_check(const WorkflowSql& w, Timestamp now, std::size_t lim
 Statement change_state(const WorkflowSql& w, const Promise& promise, ResultState expected) {
     return w.table().statement(
         "UPDATE " + w.promises() + " SET state = " + state_code(promise.state) +
-        ", dead_letter = NULL, value = " + Sql::value(bytes_or_null(promise.value)) +
-        ", changed_us = " + time_value(promise.changed_at) +
-        ", check_us = " + time_value(promise.check_at) + w.where_key(promise) +
-        " AND state + 0 = " + state_code(expected));
+        ", dead_letter = NULL, value_error = NULL, value = " +
+        Sql::value(bytes_or_null(promise.value)) + ", changed_us = " +
+        time_value(promise.changed_at) + ", check_us = " + time_value(promise.check_at) +
+        w.where_key(promise) + " AND state + 0 = " + state_code(expected));
 }
 
 // The hints keep MySQL from scanning the table, and waiting for every lock in it.
@@ -61,7 +61,7 @@ Statement postpone_promises(
     return w.table().statement(
         "UPDATE " + w.promises() + w.control().pick("", " FORCE INDEX (PRIMARY)", "") +
         " SET check_us = " + time_value(check_at) +
-        where({is_named_in("scope", owners), "check_us + 0 <= " + time_value(now), w.in_table()}));
+        where({is_named_in("owner", owners), "check_us + 0 <= " + time_value(now), w.in_table()}));
 }
 
 Statement remove_promise(const WorkflowSql& w, const Promise& promise) {

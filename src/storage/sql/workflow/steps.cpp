@@ -63,7 +63,7 @@ static std::string where_step_is(const WorkflowSql& w, const Promise& step) {
             bytes_literal(w, value));
     };
     return fmt::format(
-        " WHERE scope = {} AND name = {} AND {} AND ordinal + 0 = {}", text(step.owner),
+        " WHERE owner = {} AND name = {} AND {} AND ordinal + 0 = {}", text(step.owner),
         text(step.name), w.key_end(), step.ordinal);
 }
 

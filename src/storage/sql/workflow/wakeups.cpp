@@ -57,7 +57,7 @@ Statement select_agenda(const WorkflowSql& w) {
     return fmt::format(
         "SELECT (SELECT due_us FROM {wakeups} WHERE {table} AND due_us >= 0 ORDER BY due_us LIMIT 1),"
         " (SELECT check_us FROM {waits} WHERE {table} ORDER BY check_us LIMIT 1),"
-        " (SELECT ticket FROM {waits} WHERE {table} AND ticket > 0 ORDER BY ticket DESC LIMIT 1),"
+        " (SELECT version FROM {waits} WHERE {table} AND version > 0 ORDER BY version DESC LIMIT 1),"
         " (SELECT subjects FROM {wakeups} WHERE {table} AND {sweep}), ({time})",
         fmt::arg("time", clock ? clock->text() : "NULL"), fmt::arg("wakeups", wakeups_of(w)),
         fmt::arg("waits", w.control().qualified(waits_table)), fmt::arg("table", w.table_key()),

@@ -18,7 +18,17 @@ Enum stored_enum(const Value& value, Enum last, Enum unknown) {
     return number >= 0 && number <= static_cast<int>(last) ? static_cast<Enum>(number) : unknown;
 }
 
+Value null_if_zero(std::int64_t number) { return number == 0 ? Value() : Value(number); }
+
 } // namespace
+
+StoredCall StoredCall::read(std::span<const Value> columns) {
+    const auto text = [&](std::size_t i) { return as_text(columns[i]).value_or(""); };
+    const auto count = [&](std::size_t i) { return as_integer(columns[i]).value_or(0); };
+    StoredCall call{text(0), text(1), text(2), count(3), count(4)};
+    if (as_integer(columns[5])) call.until = clamped_time<std::chrono::microseconds>(columns[5]);
+    return call;
+}
 
 WorkflowSql::WorkflowSql(ControlSql control, TableSpec table, Catalog catalog)
     : control_(std::move(control)), table_(std::move(table)), catalog_(std::move(catalog)) {
@@ -34,7 +44,8 @@ WorkflowSql::WorkflowSql(ControlSql control, TableSpec table, Catalog catalog)
     resolve_promises = inserts(
         promises_, promise, 2,
         std::vector<std::string>{
-            "state", "value", "changed_us", "check_us", "incarnation", "dead_letter"},
+            "state", "value", "changed_us", "check_us", "incarnation", "value_error",
+            "dead_letter"},
         fmt::format(
             "({0}.dead_letter = {1} AND ({2} IS NULL OR {3} <> {4})) IS NOT TRUE", promises_table,
             incoming("queue"), incoming("dead_letter"), incoming("state"),
@@ -84,6 +95,7 @@ WorkflowSql::Inserts WorkflowSql::inserts(
 }
 
 db::Parameters WorkflowSql::values(const Promise& promise) {
+    const auto& call = promise.call;
     return std::vector<Value>{
         promise.owner,
         promise.name,
@@ -96,8 +108,16 @@ db::Parameters WorkflowSql::values(const Promise& promise) {
         null_if_empty(promise.job_group),
         null_if_empty(promise.queue),
         null_if_empty(promise.kind),
-        null_if_empty(promise.note),
-        null_if_empty(promise.incarnation)};
+        null_if_empty(promise.dead_letter),
+        null_if_empty(promise.value_error),
+        null_if_empty(promise.incarnation),
+        null_if_zero(promise.has_fixed_end ? 1 : 0),
+        null_if_empty(call.type),
+        null_if_empty(call.name),
+        null_if_empty(call.key),
+        null_if_zero(call.use),
+        null_if_zero(call.failed_attempts),
+        call.until ? in_microseconds(*call.until) : Value()};
 }
 
 db::Parameters WorkflowSql::values(const Wait& wait) {
@@ -126,7 +146,8 @@ std::vector<Promise> WorkflowSql::read_promises(const db::Result& rows) {
              std::chrono::floor<milliseconds>(
                  clamped_time<milliseconds>(row[5]).time_since_epoch()),
              clamped_time<microseconds>(row[6]), as_integer(row[7]).value_or(0), text(8), text(9),
-             text(10), text(11), text(12)});
+             text(10), text(11), text(12), text(13), as_bool(row[14]) == true,
+             StoredCall::read(row.subspan(15))});
     }
     return found;
 }
@@ -164,12 +185,12 @@ Sql WorkflowSql::waits_where(const Sql& condition) const {
 
 Sql WorkflowSql::where_key(const Promise& promise) const {
     return where(
-        {"scope = " + Sql::value(promise.owner), "name = " + Sql::value(promise.name), key_end_});
+        {"owner = " + Sql::value(promise.owner), "name = " + Sql::value(promise.name), key_end_});
 }
 
 Sql WorkflowSql::where_key(const Wait& wait) const {
     return where(
-        {"job_id = " + Sql::value(wait.job), "scope = " + Sql::value(wait.owner),
+        {"job_id = " + Sql::value(wait.job), "owner = " + Sql::value(wait.owner),
          "relation = " + std::to_string(static_cast<int>(wait.relation)), key_end_});
 }
 

@@ -11,7 +11,7 @@
 namespace rowq::detail::sql {
 
 // A promise belongs to a job, a job's steps, an event, a signal or a job group. Its *owner* names
-// that: one of these prefixes, followed by an id or a name. The column is named scope.
+// that: one of these prefixes, followed by an id or a name. The column is named owner.
 namespace owner {
 inline constexpr std::string_view job = "job:", steps = "steps:", event = "event:",
                                   job_group = "group:", signal = "signal:",
@@ -39,6 +39,19 @@ inline constexpr std::string_view job = "job:", steps = "steps:", event = "event
 }
 } // namespace owner
 
+// The columns of rowq_promises that only a step or a wait has; see workflow::Record.
+struct StoredCall {
+    std::string type = {};
+    std::string name = {};
+    std::string key = {};
+    std::int64_t use = 0;
+    std::int64_t failed_attempts = 0;
+    std::optional<Timestamp> until = {};
+
+    [[nodiscard]] static StoredCall read(std::span<const Value> columns); // in the order above
+    bool operator==(const StoredCall&) const = default;
+};
+
 // A row of rowq_promises: a job's result, an event, a signal, a job group or a step. For the
 // last, workflow::Record gives the meaning of the members.
 struct Promise {
@@ -51,14 +64,17 @@ struct Promise {
     std::chrono::milliseconds keep = {};
     Timestamp check_at = {};    // when retention looks at it next
     std::int64_t ordinal = 0;   // orders the members of a group, and the steps of a job
-    std::string job_group = {}; // the rest describes a job, whose row may be gone
+    std::string job_group = {}; // this and the next five describe a job, whose row may be gone
     std::string queue = {};
     std::string kind = {};
-    // For a dead job, the queue or table to which it was moved. For a done one, why its value was not
-    // kept. The column is named dead_letter.
-    std::string note = {};
+    std::string dead_letter = {}; // the queue or table to which a dead job was moved
+    std::string value_error = {}; // why the value of a done job was not kept
     // Of the job whose result this is. The job's ending stores it, and until then Reader takes it from the row.
     std::string incarnation = {};
+    // The event's sender has chosen how long it stays. Any other event also stays for the jobs that
+    // were pushed before its time was up.
+    bool has_fixed_end = false;
+    StoredCall call = {};
 };
 
 // A row of rowq_waits. It outlasts the wait, to keep the promise from expiring.
@@ -73,7 +89,7 @@ struct Wait {
     std::string owner = {};
     Relation relation = Relation::awaits;
     // Not 0 while the wait is active. It differs each time that the job begins to wait; see
-    // Store::next_serial(). The column is named ticket.
+    // Store::next_serial().
     std::int64_t version = 0;
     std::int64_t ordinal = 0;
     std::optional<Timestamp> until = {}; // the timeout
@@ -123,7 +139,7 @@ public:
 
     // The condition that a row of either control table belongs to the job table. Selects no index.
     [[nodiscard]] const std::string& in_table() const noexcept { return in_table_; }
-    // The same, for the indexes on check_us and ticket, which begin with it.
+    // The same, for the indexes on check_us and version, which begin with it.
     [[nodiscard]] const std::string& table_key() const noexcept { return table_key_; }
     // The same, to end a primary key. Without statistics, PostgreSQL might take table_key() to another index.
     [[nodiscard]] const std::string& key_end() const noexcept { return key_end_; }

@@ -24,11 +24,11 @@ Statement select_groups(
     std::string end(owner::job_group); // follows every text that starts with the prefix
     ++end.back();
     const Sql condition = conjunction(
-        {"scope > " + Sql::value(owner::of(owner::job_group, after)), "scope < " + Sql::value(end),
+        {"owner > " + Sql::value(owner::of(owner::job_group, after)), "owner < " + Sql::value(end),
          only_open ? has_result_state(ResultState::pending)
                    : "NOT (" + has_result_state(ResultState::deleted) + ")"});
     return first_rows_of(
-        w, w.promises_where(condition, false, "PRIMARY") + " ORDER BY scope", limit);
+        w, w.promises_where(condition, false, "PRIMARY") + " ORDER BY owner", limit);
 }
 
 // The row of a dead letter looks unfinished.
@@ -37,7 +37,7 @@ Statement select_cancellable_members(const WorkflowSql& w, const std::string& gr
                         has_result_state(ResultState::cancelled) + " OR " +
                         has_result_state(ResultState::dead) + " AND dead_letter IS NULL)";
     return w.table().statement(
-        "SELECT scope FROM " + w.control().qualified(promises_table) +
+        "SELECT owner FROM " + w.control().qualified(promises_table) +
         where({"job_group = " + Sql::value(group), states, w.in_table()}) +
         " ORDER BY ordinal DESC");
 }
@@ -47,9 +47,10 @@ Statement select_steps(
     return first_rows_of(
         w,
         "SELECT name, SUBSTR(value, 1, " + std::to_string(value_bytes) +
-            "), value IS NOT NULL, changed_us, state, dead_letter, queue, kind FROM " +
+            "), value IS NOT NULL, changed_us, state, call_type, call_name, call_key, call_use,"
+            " failed_attempts, until_us FROM " +
             w.control().qualified(promises_table) +
-            where({"scope = " + Sql::value(owner::of(owner::steps, job)), w.in_table()}) +
+            where({"owner = " + Sql::value(owner::of(owner::steps, job)), w.in_table()}) +
             " ORDER BY ordinal DESC",
         limit);
 }
@@ -62,30 +63,30 @@ Statement select_signals_of(const WorkflowSql& w, const std::string& job, std::s
     return first_rows_of(
         w,
         w.promises_where(
-            "scope > 'signal:' AND scope < 'signal;' AND scope LIKE " + Sql::value("%\n" + pattern),
+            "owner > 'signal:' AND owner < 'signal;' AND owner LIKE " + Sql::value("%\n" + pattern),
             true) +
             " ORDER BY ordinal",
         limit);
 }
 
 Statement select_all_signals(const WorkflowSql& w) {
-    return w.table().statement(w.promises_where("scope > 'signal:' AND scope < 'signal;'"));
+    return w.table().statement(w.promises_where("owner > 'signal:' AND owner < 'signal;'"));
 }
 
 Statement select_waits_of(const WorkflowSql& w, const std::string& job, std::size_t limit) {
     return first_rows_of(
-        w, w.waits_where("job_id = " + Sql::value(job)) + " ORDER BY ticket + 0 DESC, ordinal",
+        w, w.waits_where("job_id = " + Sql::value(job)) + " ORDER BY version + 0 DESC, ordinal",
         limit);
 }
 
 Statement select_waits_for(const WorkflowSql& w, const std::string& target, std::size_t limit) {
-    return first_rows_of(w, w.waits_where("scope = " + Sql::value(target)), limit);
+    return first_rows_of(w, w.waits_where("owner = " + Sql::value(target)), limit);
 }
 
 Statement select_active_waits(const WorkflowSql& w, bool newest_first, std::size_t limit) {
     return first_rows_of(
         w,
-        w.waits_where(w.table_key() + " AND ticket > 0") + " ORDER BY ticket" +
+        w.waits_where(w.table_key() + " AND version > 0") + " ORDER BY version" +
             (newest_first ? " DESC" : ""),
         limit);
 }
@@ -93,7 +94,7 @@ Statement select_active_waits(const WorkflowSql& w, bool newest_first, std::size
 Statement select_timed_out_waits(const WorkflowSql& w, Timestamp now, std::size_t limit) {
     const Sql condition = conjunction(
         {w.table_key(), "check_us <= " + time_value(now), "until_us <= " + time_value(now),
-         "ticket + 0 > 0"});
+         "version + 0 > 0"});
     return first_rows_of(w, w.waits_where(condition) + " ORDER BY check_us", limit);
 }
 

@@ -12,7 +12,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_cancellable_members(const WorkflowSql& w, const std::string& group);
 
 // Selects a job's steps, newest first: the name, the beginning of the value, whether there is a
-// value, the time in microseconds, the state, the note, the queue and the kind.
+// value, the time in microseconds, the state and the StoredCall.
 [[nodiscard]] Statement select_steps(
     const WorkflowSql& w, const std::string& job, std::size_t value_bytes, std::size_t limit);
 

@@ -103,7 +103,7 @@ TEST_P(Erasing, leaves_the_address_in_no_table) {
     add_jobs(bob, 4);
     const auto places = places_of(bob);
     for (const char* name :
-         {"rowq_jobs", "rowq_history", "rowq_promises", "rowq_waits", "rowq_unique_keys"})
+         {"rowq_jobs", "rowq_history", "rowq_promises", "rowq_waits", "rowq_unique_windows"})
         EXPECT_TRUE(places.contains(name)) << name;
 
     for (auto query : {EraseQuery{.search = "ADA@example"}, EraseQuery{.key = ada}, EraseQuery()}) {

@@ -133,7 +133,7 @@ protected:
         kinds.add("claimable");
         receiver_.emplace(*workers_, table_, "q", kinds).options().poll_interval(often);
         workers_->subscribe(table_, "served", [](const std::string&) {}).poll_interval(often);
-        session().run("INSERT INTO rowq_wakeups VALUES ('jobs', -1, 'sweep', '')");
+        session().run("INSERT INTO rowq_sweeps VALUES ('jobs', 0, 0)");
         workers_->start();
     }
 
@@ -324,8 +324,7 @@ private:
     // up for a missing effect.
     [[nodiscard]] std::string differences_in_tables() {
         const auto now = Clock().now().time_since_epoch();
-        session().run(fmt::format(
-            "UPDATE rowq_wakeups SET subjects = '{} 0' WHERE due_us = -1", (now + 55s).count()));
+        session().run(fmt::format("UPDATE rowq_sweeps SET swept_us = {}", (now + 55s).count()));
         for (auto& [payload, delivery] : receiver_->receive(1'000, 0s)) {
             update(delivery.id(), "kind = NULL");
             std::ranges::find(trials_, delivery.id(), &Trial::id)->delivery = std::move(delivery);

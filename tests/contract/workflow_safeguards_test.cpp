@@ -115,7 +115,7 @@ protected:
     // Runs a pass for the job, two hours from now. Returns whether it has changed the job.
     bool resolve(
         const Id& job, Race race = {"", 0, {}}, WakePass::Actor actor = WakePass::Actor::worker) {
-        session().run("DELETE FROM rowq_wakeups");
+        session().run("DELETE FROM rowq_wakeups; DELETE FROM rowq_sweeps");
         auto future = store(2h);
         RacingSession racing(future, std::move(race));
         WakePass pass(future, &racing.transaction, actor);
@@ -141,8 +141,8 @@ protected:
     // Deletes the wake-ups, and returns their number of subjects.
     std::size_t take_wakeups() {
         std::size_t subjects = 0;
-        for (const auto& one : detail::sql::read_wakeups(store().read(
-                 std::string("SELECT due_us, id, subjects FROM rowq_wakeups WHERE due_us >= 0"))))
+        for (const auto& one : detail::sql::read_wakeups(
+                 store().read(std::string("SELECT due_us, id, subjects FROM rowq_wakeups"))))
             subjects += one.subjects.size();
         session().run("DELETE FROM rowq_wakeups");
         return subjects;

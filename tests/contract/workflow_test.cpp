@@ -595,7 +595,7 @@ protected:
         session().run(
             postgres() ? R"(UPDATE jobs SET headers = replace(headers::text, '"20', '"19')::jsonb)"
                        : R"(UPDATE jobs SET headers = replace(headers, '"20', '"19'))");
-        session().run("DELETE FROM rowq_wakeups");
+        session().run("DELETE FROM rowq_wakeups; DELETE FROM rowq_sweeps");
     }
 };
 ROWQ_CASES(Expiry, cross_section());
@@ -720,10 +720,8 @@ TEST_P(WorkflowsOnServers, idle_groups_cost_no_statement_each) {
     for (int i = 0; i < groups; ++i) client->close_job_group(std::to_string(i));
     publisher->push_many(callbacks);
     work_on_graphs();
-    ASSERT_TRUE(eventually([&] {
-        return count("failed_at IS NOT NULL") == groups &&
-               rows("rowq_wakeups WHERE due_us >= 0") == 0;
-    }));
+    ASSERT_TRUE(eventually(
+        [&] { return count("failed_at IS NOT NULL") == groups && rows("rowq_wakeups") == 0; }));
     workers.reset();
 
     const RelayTo network(database());
@@ -732,8 +730,8 @@ TEST_P(WorkflowsOnServers, idle_groups_cost_no_statement_each) {
     idle.start();
     const auto before = network.round_trips();
     for (int sweeps = 0; sweeps < 2; ++sweeps) { // the second begins after the first has ended
-        session().run("DELETE FROM rowq_wakeups");
-        ASSERT_TRUE(eventually([&] { return rows("rowq_wakeups") > 0; }));
+        session().run("DELETE FROM rowq_wakeups; DELETE FROM rowq_sweeps");
+        ASSERT_TRUE(eventually([&] { return rows("rowq_sweeps") > 0; }));
     }
     EXPECT_LT(network.round_trips() - before, groups);
 }

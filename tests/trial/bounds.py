@@ -86,6 +86,7 @@ def rows(record):
         "rowq_promises": 3 * orders + ticks + 9 * recent,
         # A saga has up to two sleeps and a child, or a step's backoff.
         "rowq_waits": 3 * recent,
+        "rowq_sweeps": 2,
         "rowq_wakeups": 2,  # workers delete them at once
     }
     for table, count in sorted(rest["rows"].items()):

@@ -25,22 +25,11 @@ constexpr auto sweep_interval = 5s;
 constexpr auto pruning_interval = 10s;
 constexpr std::string_view storing_rules = "store the worker's dead letters and death hooks";
 
-// Stored as the two numbers, with a space between them.
-struct SweepPosition {
-    Timestamp swept_at = {};
-    std::int64_t version = INT64_MAX; // of the first wait of the next page
-
-    [[nodiscard]] static SweepPosition parse(std::string_view text) {
-        const auto space = text.find(' ');
-        return {
-            clamped_time<std::chrono::microseconds>(
-                parse_number<std::int64_t>(text.substr(0, space)).value_or(0)),
-            parse_number<std::int64_t>(text.substr(space + 1)).value_or(INT64_MAX)};
-    }
-    [[nodiscard]] std::string text() const {
-        return fmt::format("{} {}", swept_at.time_since_epoch().count(), version);
-    }
-};
+std::optional<sql::SweepPosition> sweep_position_in(const db::Result& agenda) {
+    const auto swept_us = as_integer(agenda.at(0, 4));
+    if (!swept_us) return std::nullopt;
+    return sql::SweepPosition{*swept_us, as_integer(agenda.at(0, 5)).value_or(INT64_MAX)};
+}
 
 // Whether a pass may have failed because of one of its jobs: a trigger or a constraint has rejected
 // the change, or an application's transaction has locked the job's promise.
@@ -159,7 +148,7 @@ bool Resolver::poll(bool checks_all_timeouts) {
     }
     lock.unlock();
     const auto agenda = Store::read_briefly(sql::select_agenda(store_->statements()), agenda_);
-    if (const auto time = as_timestamp(agenda.at(0, 4))) {
+    if (const auto time = as_timestamp(agenda.at(0, 3))) {
         const auto present = store_->timeline().now();
         store_->database()->server_time()->observe(
             *time, present - agenda_.asked_at(), present - agenda_.answered_at());
@@ -180,7 +169,7 @@ bool Resolver::poll(bool checks_all_timeouts) {
         next_check = Timestamp::max();
     bool is_due = next_wakeup <= now;
     if (as_integer(agenda.at(0, 2)) && agenda_.poll().maintains())
-        attempt("check the waiting jobs", [&] { is_due |= sweep(as_text(agenda.at(0, 3))); });
+        attempt("check the waiting jobs", [&] { is_due |= sweep(sweep_position_in(agenda)); });
     lock.lock();
     // Deadlines need no precision here, because the worker that claims a job checks its deadline too.
     next_timer_ = std::min(next_timer_, next_check);
@@ -293,17 +282,19 @@ void Resolver::check_timeouts() {
 
 // The process that moves the position checks the page. A position far in the future comes from a wrong
 // clock, and must not stop the sweep.
-bool Resolver::sweep(const std::optional<std::string>& position) {
-    const auto last = SweepPosition::parse(position.value_or(""));
+bool Resolver::sweep(const std::optional<sql::SweepPosition>& position) {
+    const auto last = position.value_or(sql::SweepPosition());
+    const auto swept_at = clamped_time<std::chrono::microseconds>(last.swept_us);
     const auto now = store_->now();
-    if (now < last.swept_at + sweep_interval && now > last.swept_at - 1min) return false;
+    if (now < swept_at + sweep_interval && now > swept_at - 1min) return false;
     const auto& sql = store_->statements();
-    const auto page = store_->read_briefly(sql::active_waits_from(sql, last.version, page_size));
-    SweepPosition next{now};
+    const auto page =
+        store_->read_briefly(sql::active_waits_from(sql, last.next_version, page_size));
+    sql::SweepPosition next{now.time_since_epoch().count()};
     if (page.rows() == page_size)
-        next.version =
-            std::min(as_integer(page.at(page_size - 1, 0)).value_or(0), last.version - 1);
-    const Effects turn{store_->bound(sql::move_sweep(sql, position, next.text()))};
+        next.next_version =
+            std::min(as_integer(page.at(page_size - 1, 0)).value_or(0), last.next_version - 1);
+    const Effects turn{store_->bound(sql::move_sweep(sql, position, next))};
     if (store_->write_briefly(turn).front().affected == 0) return false;
     std::set<std::string> jobs;
     for (std::size_t i = 0; i < page.rows(); ++i) jobs.insert(as_text(page.at(i, 1)).value_or(""));

@@ -12,6 +12,7 @@
 #include "features/workflow/retention.hpp"
 #include "features/workflow/wake_pass.hpp"
 #include "foundation/runtime/service.hpp"
+#include "storage/sql/workflow/wakeups.hpp"
 
 #include <rowq/observer.hpp>
 
@@ -54,7 +55,7 @@ private:
     // These three return true if wake-ups may be due.
     [[nodiscard]] bool poll(bool checks_all_timeouts);
     [[nodiscard]] bool consume_wakeups();
-    [[nodiscard]] bool sweep(const std::optional<std::string>& position);
+    [[nodiscard]] bool sweep(const std::optional<sql::SweepPosition>& position);
 
     void check_timeouts();
     void resolve_or_isolate(const Names& jobs);

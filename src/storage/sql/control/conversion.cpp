@@ -56,6 +56,7 @@ std::vector<std::string> plain_updates(const ControlSql& control) {
         " WHEN 'strict-skip-dead' THEN 'queue-skip-dead' WHEN 'none' THEN NULL"
         " WHEN 'new-key-column' THEN NULL ELSE job_order END",
         "UPDATE {rowq}_schedules SET is_retired = 1, error = NULL WHERE error = 'no running process declares it'",
+        "DELETE FROM {rowq}_wakeups WHERE due_us = -1", // the position of the sweep, which starts afresh
         // The column dead_letter also had a mark for events, and the reason why a result was not kept.
         "UPDATE {rowq}_promises SET has_fixed_end = 1, dead_letter = NULL"
         " WHERE owner LIKE 'event:%' AND dead_letter = 'expires'",

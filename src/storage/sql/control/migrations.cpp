@@ -175,7 +175,10 @@ std::vector<TableDefinition> workflow_tables(const ControlTypes& t) {
         {wakeups_table,
          {t.table_name, "due_us bigint NOT NULL", t.id,
           "subjects " + t.control.pick("bytea", "blob", "blob") + " NOT NULL"},
-         "table_name, due_us, id"}};
+         "table_name, due_us, id"},
+        {sweeps_table,
+         {t.table_name, "swept_us bigint NOT NULL", "next_version bigint NOT NULL"},
+         "table_name"}};
 }
 
 std::vector<TableDefinition> death_rule_tables(const ControlTypes& t) {

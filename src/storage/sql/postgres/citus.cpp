@@ -36,7 +36,8 @@ std::string shared_tables(std::string_view table, std::string_view is_managed) {
 
 // The others are joined with ordinary job tables, and serve no table with shards.
 bool is_on_every_node(std::string_view control_table) {
-    constexpr std::array local{unique_windows_table, promises_table, waits_table, wakeups_table};
+    constexpr std::array local{
+        unique_windows_table, promises_table, waits_table, wakeups_table, sweeps_table};
     return std::ranges::count(local, control_table) == 0;
 }
 

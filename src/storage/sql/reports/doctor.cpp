@@ -156,6 +156,7 @@ std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const Contro
     need(promises_table, {"INSERT", "UPDATE", "DELETE"});
     need(waits_table, every);
     need(wakeups_table, every);
+    need(sweeps_table, {"SELECT", "INSERT", "UPDATE"});
     if (!t.has(Role::unique_key)) return all;
     begin("unique jobs");
     need_on(t.name, t.column(Role::unique_slot), {"UPDATE", "DELETE"});

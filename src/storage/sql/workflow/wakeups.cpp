@@ -10,8 +10,6 @@ namespace rowq::detail::sql {
 
 namespace {
 
-constexpr const char* is_sweep_row = "due_us = -1 AND id = 'sweep'";
-
 std::string wakeups_of(const WorkflowSql& w) { return w.control().qualified(wakeups_table); }
 
 } // namespace
@@ -40,7 +38,7 @@ Statement lock_due_wakeups(const WorkflowSql& w, Timestamp now, std::size_t limi
     const Sql now_us = Sql::value(std::int64_t{now.time_since_epoch().count()});
     return w.table().statement(
         "SELECT due_us, id, subjects FROM " + wakeups_of(w) +
-        where({w.table_key(), "due_us BETWEEN 0 AND " + now_us}) + " ORDER BY due_us, id LIMIT " +
+        where({w.table_key(), "due_us <= " + now_us}) + " ORDER BY due_us, id LIMIT " +
         std::to_string(limit) + w.control().pick(skip_locked, skip_locked, ""));
 }
 
@@ -55,13 +53,14 @@ Statement remove_wakeup(const WorkflowSql& w, const Wakeup& wakeup) {
 Statement select_agenda(const WorkflowSql& w) {
     const auto clock = w.table().dialect.server_clock();
     return fmt::format(
-        "SELECT (SELECT due_us FROM {wakeups} WHERE {table} AND due_us >= 0 ORDER BY due_us LIMIT 1),"
+        "SELECT (SELECT due_us FROM {wakeups} WHERE {table} ORDER BY due_us LIMIT 1),"
         " (SELECT check_us FROM {waits} WHERE {table} ORDER BY check_us LIMIT 1),"
         " (SELECT version FROM {waits} WHERE {table} AND version > 0 ORDER BY version DESC LIMIT 1),"
-        " (SELECT subjects FROM {wakeups} WHERE {table} AND {sweep}), ({time})",
+        " ({time}), (SELECT swept_us FROM {sweeps} WHERE {table}),"
+        " (SELECT next_version FROM {sweeps} WHERE {table})",
         fmt::arg("time", clock ? clock->text() : "NULL"), fmt::arg("wakeups", wakeups_of(w)),
         fmt::arg("waits", w.control().qualified(waits_table)), fmt::arg("table", w.table_key()),
-        fmt::arg("sweep", is_sweep_row));
+        fmt::arg("sweeps", w.control().qualified(sweeps_table)));
 }
 
 Statement select_next_promise_check(const WorkflowSql& w) {
@@ -71,16 +70,17 @@ Statement select_next_promise_check(const WorkflowSql& w) {
 }
 
 Statement move_sweep(
-    const WorkflowSql& w, const std::optional<std::string>& from, const std::string& to) {
-    const Sql position = Sql::value(copy_bytes(to));
+    const WorkflowSql& w, const std::optional<SweepPosition>& from, const SweepPosition& to) {
+    const auto sweeps = w.control().qualified(sweeps_table);
+    const Sql time = Sql::value(to.swept_us), version = Sql::value(to.next_version);
     if (from)
         return w.table().statement(
-            "UPDATE " + wakeups_of(w) + " SET subjects = " + position +
-            where({w.table_key(), is_sweep_row, "subjects = " + Sql::value(copy_bytes(*from))}));
+            "UPDATE " + sweeps + " SET swept_us = " + time + ", next_version = " + version +
+            where({w.table_key(), "swept_us = " + Sql::value(from->swept_us)}));
     return w.table().statement(
-        "INSERT INTO " + wakeups_of(w) + " (table_name, due_us, id, subjects) VALUES (" +
-        w.control().job_table_key() + ", -1, 'sweep', " + position + ")" +
-        w.control().on_duplicate("table_name, due_us, id", ""));
+        "INSERT INTO " + sweeps + " (table_name, swept_us, next_version) VALUES (" +
+        w.control().job_table_key() + ", " + time + ", " + version + ")" +
+        w.control().on_duplicate("table_name", ""));
 }
 
 } // namespace rowq::detail::sql

@@ -1,4 +1,4 @@
-// The rows and statements of rowq_wakeups; see workflow/wakeups.hpp.
+// The rows and statements of rowq_wakeups and rowq_sweeps; see workflow/wakeups.hpp.
 #pragma once
 
 #include "storage/sql/workflow/workflow.hpp"
@@ -11,6 +11,11 @@ struct Wakeup {
     std::vector<std::string> subjects = {};
 };
 
+struct SweepPosition {
+    std::int64_t swept_us = 0;
+    std::int64_t next_version = INT64_MAX; // of the first wait of the next page
+};
+
 // The parameters of WorkflowSql::add_wakeup.
 [[nodiscard]] db::Parameters wakeup_values(const Wakeup& wakeup);
 [[nodiscard]] std::vector<Wakeup> read_wakeups(const db::Result& rows);
@@ -20,13 +25,12 @@ struct Wakeup {
 [[nodiscard]] Statement remove_wakeup(const WorkflowSql& w, const Wakeup& wakeup);
 
 // Selects one row: the earliest due_us of a wake-up, the earliest check_us of a wait, the version of an
-// active wait, the position of the sweep, and the server's time. Each is NULL if there is none.
+// active wait, the server's time, and the SweepPosition. Each is NULL if there is none.
 [[nodiscard]] Statement select_agenda(const WorkflowSql& w);
 // Selects the earliest check_us of a promise, if there is one.
 [[nodiscard]] Statement select_next_promise_check(const WorkflowSql& w);
-// The sweep keeps its position in a row that is never due. This changes one row, provided that the
-// position is still `from`.
+// Changes one row, provided that the position is still `from`.
 [[nodiscard]] Statement move_sweep(
-    const WorkflowSql& w, const std::optional<std::string>& from, const std::string& to);
+    const WorkflowSql& w, const std::optional<SweepPosition>& from, const SweepPosition& to);
 
 } // namespace rowq::detail::sql

@@ -277,7 +277,7 @@ WorkerSettings read_settings(
     read("drain", to.drain)("stuck_after", to.stuck_after)("uses_main_thread", to.uses_main_thread);
     read("max_jobs", to.max_jobs)("max_memory", to.max_memory)("hooks", to.hooks)(
         "is_async", to.is_async);
-    read("death_hooks", to.death_hooks);
+    read("death_hooks", to.death_hooks)("declaration_age", to.declaration_age);
     read("exports_metrics", to.exports_metrics)("exports_backlog", to.exports_backlog);
     for (const auto [kind, own] : tasks) to.tasks[nb::cast<std::string>(kind)] = read_options(own);
     for (const auto item : schedules) to.schedules.push_back(read_schedule(item));

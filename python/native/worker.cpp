@@ -41,7 +41,10 @@ Worker::Worker(std::shared_ptr<Engine> engine, WorkerSettings settings)
     if (!broker_) {
         notices_ = std::make_shared<OutcomeNotices>(engine_->metrics);
         broker_ = std::make_shared<Broker>(
-            engine_->url(), engine_->broker_options().observer(notices_).grace(settlement_time));
+            engine_->url(), engine_->broker_options()
+                                .observer(notices_)
+                                .grace(settlement_time)
+                                .declaration_age(settings_.declaration_age));
     }
     const auto& config = settings_.plan.config;
     for (const auto& entry : settings_.plan.subscriptions) subscribe_with_death_hooks(entry);

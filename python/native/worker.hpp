@@ -35,6 +35,7 @@ struct WorkerSettings {
     std::map<std::string, std::string> death_hooks = {}; // the hook's kind, by the task's
     std::map<std::string, bool> is_async = {};           // by kind
     std::vector<Schedule> schedules = {};
+    Milliseconds declaration_age = {};
     Milliseconds stuck_after = {};
     bool drain = false;
     bool uses_main_thread = false; // which then gets SIGURG while its task has to be interrupted

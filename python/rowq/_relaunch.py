@@ -24,8 +24,9 @@ class Launcher:
         self._options = options
         self._folder, self._environment = os.getcwd(), dict(os.environ)
 
-    def start_supervised(self, slot: int, channel: int) -> subprocess.Popen[bytes]:
-        return self._start({"slot": slot}, channel, stdin=subprocess.DEVNULL, process_group=0)
+    def start_supervised(self, slot: int, since: float, channel: int) -> subprocess.Popen[bytes]:
+        role = {"slot": slot, "supervised_since": since}
+        return self._start(role, channel, stdin=subprocess.DEVNULL, process_group=0)
 
     def start_reloaded(self, channel: int) -> subprocess.Popen[bytes]:
         """In a session of its own, it gets Ctrl-C only once, and a debugger can still read."""

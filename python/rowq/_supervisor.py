@@ -21,8 +21,8 @@ from typing import Any, TypeAlias
 from ._connector import logger
 
 Status: TypeAlias = dict[str, Any]
-# Takes a slot and a descriptor.
-Launch: TypeAlias = Callable[[int, int], subprocess.Popen[bytes]]
+# Takes a slot, the monotonic time at which the supervisor has started, and a descriptor.
+Launch: TypeAlias = Callable[[int, float, int], subprocess.Popen[bytes]]
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 STARTING: Status = {
@@ -69,12 +69,12 @@ class _LogThread(threading.Thread):
 
 
 class _Process:
-    def __init__(self, launch: Launch, slot: int) -> None:
+    def __init__(self, launch: Launch, slot: int, since: float) -> None:
         self._channel, theirs = socket.socketpair()
         self._channel.setblocking(False)
         theirs.setblocking(True)  # the app may have set a default timeout
         with theirs:
-            self._child = launch(slot, theirs.fileno())
+            self._child = launch(slot, since, theirs.fileno())
         self.pid = self._child.pid
         self.status = STARTING
         self._received = b""
@@ -134,6 +134,7 @@ class Supervisor:
         self._workers = workers
         self._slots = [_Slot() for _ in range(processes)]
         self._deadline: float | None = None  # set once it is stopping
+        self._started_at = time.monotonic()
         self._has_run = False
         self._exit_status = 0
 
@@ -186,7 +187,7 @@ class Supervisor:
         busy = sum(process.status["running"] for process in slot.retiring)
         try:
             if time.monotonic() >= slot.next_start and (not busy or busy < self._workers):
-                slot.active = _Process(self._launch, index)
+                slot.active = _Process(self._launch, index, self._started_at)
         except OSError as error:
             logger.error("cannot start a process: %s", error)
             self._start_failed(slot, 1)

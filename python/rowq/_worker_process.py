@@ -11,6 +11,7 @@ import os
 import signal
 import socket
 import threading
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -27,9 +28,11 @@ class WorkerProcess:
     def __init__(self, app: App, options: dict[str, Any], plan: _native.WorkerPlan) -> None:
         own = {one.name: options[one.name] for one in dataclasses.fields(WorkerOptions)}
         self._worker = Worker(app, WorkerOptions(**own))
+        now = time.monotonic()
         self._options = options | {
             "exports_metrics": bool(plan.listen),
-            # A replacement would undo the limits of a newer release that has started meanwhile.
+            # A replacement must not win against a newer release that has started meanwhile.
+            "declaration_age": round((now - options.get("supervised_since", now)) * 1e6),
             "exports_backlog": not options.get("slot"),
             "uses_main_thread": plan.workers == 1,
         }

@@ -86,11 +86,13 @@ def test_a_migration_creates_published_tables_only_if_that_is_allowed(engine, pu
     assert publication() > 0
 
 
-def test_the_tables_of_release_0_10_are_upgraded(engine):
+def test_the_tables_of_release_0_11_are_left_to_the_command(engine):
     dump = Path(__file__).parents[2] / "tests/cli/data/version_0_11.sql"
     with contextlib.closing(sqlite3.connect("rowq.db")) as old:
         old.executescript(dump.read_text())
+    with engine.begin() as connection, pytest.raises(rowq.ConfigError, match="rowq migrate"):
+        online(connection)
+    command("rowq", "migrate")
     with engine.begin() as connection:
         online(connection)
-    assert command("rowq", "history") == ""
     assert "deferred" in command("rowq", "ls")

@@ -51,10 +51,10 @@ app.limit(concurrency=1)
     newer = rowq.App()
     newer.task(lambda: None, kind="other", queue="other")
     newer.limit(concurrency=2)
-    drain(newer)
-    for _ in range(2):  # the second runs in a process that has started since
-        old_task.push().result(SOON)
-    assert json.loads(command("rowq", "--json", "limit"))["concurrency"] == 2
+    with rowq.Worker(newer):
+        for _ in range(2):  # the second runs in a process that has started since
+            old_task.push().result(SOON)
+        assert json.loads(command("rowq", "--json", "limit"))["concurrency"] == 2
 
 
 @pytest.fixture

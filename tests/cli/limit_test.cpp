@@ -20,7 +20,7 @@ TEST_P(LimitCommand, changes_only_the_values_that_are_given) {
         "limited queue mail to 3 at once and 600/m with a burst of 20\n");
     EXPECT_EQ(
         run("rowq limit | tr -s ' '").out,
-        "QUEUE PER CONCURRENCY IN USE RATE BURST REACHED\nmail queue 3 0 600/m 20 no\n");
+        "QUEUE PER CONCURRENCY IN USE RATE BURST REACHED SET BY\nmail queue 3 0 600/m 20 no operator\n");
     EXPECT_EQ(
         run("rowq limit --queue mail --concurrency off --json").out,
         R"({"burst":20,"effective_burst":20,"per_partition_key":false,"queue":"mail","rate":"600/m"})"

@@ -43,6 +43,7 @@ ROWQ_CASES(DatabaseOfVersion011, cases_where([](const Case& c) {
 
 TEST_P(DatabaseOfVersion011, gets_the_baseline_and_keeps_its_jobs) {
     expect_refusal(work("--exec true"), "rowq migrate");
+    expect_refusal("rowq init", "rowq migrate");
     expect_refusal("rowq push x", "rowq migrate");
     ASSERT_EQ(run("rowq migrate").err, "");
     EXPECT_EQ(shape(), baseline);
@@ -86,10 +87,10 @@ TEST_P(DatabaseOfVersion011, keeps_what_was_hidden_in_other_rows) {
 TEST_P(DatabaseOfVersion011, is_not_converted_while_it_is_in_use) {
     session().run("UPDATE rowq_jobs SET failed_at = NULL WHERE id = 2");
     expect_refusal("rowq migrate", "beginning with job 2 ");
-    session().run("INSERT INTO rowq_workers VALUES ('other', 'x', 'old:1', '0.11.0', '{}', 9e12)");
-    expect_refusal("rowq init", "worker old:1 runs rowq 0.11.0");
     session().run("DELETE FROM rowq_migrations WHERE version > 13");
     expect_refusal("rowq migrate", "older than rowq 0.11");
+    session().run("INSERT INTO rowq_workers VALUES ('other', 'x', 'old:1', '0.11.0', '{}', 9e12)");
+    expect_refusal("rowq migrate", "worker old:1 runs rowq 0.11.0");
 }
 
 }} // namespace rowq::test

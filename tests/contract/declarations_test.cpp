@@ -103,7 +103,7 @@ TEST_P(Declarations, yield_to_an_operator_until_the_override_is_deleted) {
     EXPECT_TRUE(admin().show_schedule("s").value().paused());
 }
 
-TEST_P(Declarations, of_a_failed_start_leave_no_heartbeat) {
+TEST_P(Declarations, of_a_failed_start_leave_nothing_behind) {
     auto failing = broker();
     failing.limit(
         jobs().partition_key("account"),
@@ -111,6 +111,7 @@ TEST_P(Declarations, of_a_failed_start_leave_no_heartbeat) {
     failing.subscribe(jobs(), "q", [](const std::string&) {});
     EXPECT_TRUE(start_error(failing));
     EXPECT_TRUE(admin().workers().empty());
+    EXPECT_TRUE(admin().limits().empty());
 }
 
 }} // namespace rowq::test

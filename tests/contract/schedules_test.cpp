@@ -514,12 +514,15 @@ TEST_P(SchedulesOnServers, pass_to_another_process_if_one_freezes) {
     const detail::db::Query insert("INSERT INTO jobs (payload) VALUES ('frozen')");
     std::optional<Broker> other;
     static_cast<void>(error_of([&] {
-        return store.advance(due, [&](detail::db::Transaction& transaction) {
-            transaction.run(std::array{detail::db::Call{&insert, {}}});
-            if (!other) other = scheduling_broker();
-            EXPECT_TRUE(eventually([&] { return count() == 1; }));
-            return due.info;
-        });
+        return store.advance(
+            due,
+            [&](detail::db::Transaction& transaction) {
+                transaction.run(std::array{detail::db::Call{&insert, {}}});
+                if (!other) other = scheduling_broker();
+                EXPECT_TRUE(eventually([&] { return count() == 1; }));
+                return due.info;
+            },
+            "");
     }));
     EXPECT_EQ(session().column("SELECT payload FROM jobs"), std::vector<std::string>{"s"});
 }
@@ -532,7 +535,8 @@ TEST_P(SchedulesOnServers, do_not_repeat_a_run_whose_commit_got_no_reply) {
     detail::cron::ScheduleStore store(*relayed, "jobs", {});
     const auto due = store.find("s").found.at(0);
     // A round trip that changes nothing lets the driver prepare the statements of the last one.
-    ASSERT_TRUE(store.advance(due, [&](auto&) { return due.info; }));
+    ASSERT_TRUE(store.advance(
+        due, [&](auto&) { return due.info; }, ""));
     const auto prepared = store.find("s").found.at(0);
 
     const detail::db::Query insert("INSERT INTO jobs (payload) VALUES ('s')");
@@ -542,13 +546,13 @@ TEST_P(SchedulesOnServers, do_not_repeat_a_run_whose_commit_got_no_reply) {
         return prepared.info;
     };
     auto error = std::async(std::launch::async, [&] {
-        return error_of([&] { return store.advance(prepared, enqueue); });
+        return error_of([&] { return store.advance(prepared, enqueue, ""); });
     });
     EXPECT_TRUE(eventually([&] { return count() == 1; }));
     relay.cut();
     relay.hold_answers(false);
     EXPECT_TRUE(error.get().value().outcome_unknown());
-    EXPECT_FALSE(store.advance(prepared, enqueue));
+    EXPECT_FALSE(store.advance(prepared, enqueue, ""));
     EXPECT_EQ(count(), 1);
 }
 

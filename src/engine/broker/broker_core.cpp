@@ -277,6 +277,7 @@ broker::Consumers BrokerCore::open_all(consume::SharedPools& pools) {
     for (auto& config : subscriptions_) {
         config.table = control::with_registered_key(*database_, config.table);
         opened.push_back(open(config, registrations, pools));
+        declarations_.check_limits_of(*opened.back());
     }
     for (const auto& [table, poll] : polls_) {
         control::Schema schema(*database_, table);
@@ -461,6 +462,7 @@ void BrokerCore::stop_and_wait() {
     }
     request_stop();
     for (auto& agent : agents_) agent.announce_shutdown();
+    for (auto& [table, declarer] : declarations_.declarers()) declarer.announce_shutdown();
     retention_->service().request_stop();
     for (auto& upkeep : key_upkeep_) upkeep.service().request_stop();
     for (auto& runner : declarations_.runners()) runner.service().request_stop();

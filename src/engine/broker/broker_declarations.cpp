@@ -23,6 +23,18 @@ void BrokerDeclarations::check(db::Database& database, const PushEffectsByTable&
     for (const auto& [name, declared] : declared_) declared.check(database, effects);
 }
 
+void BrokerDeclarations::check_limits_of(const consume::Consumer& consumer) const {
+    const auto& queue = consumer.queue();
+    const auto declared = declared_.find(queue.table.name());
+    if (declared == declared_.end()) return;
+    std::vector<Limit> limits;
+    for (const auto& [subject, limit] : declared->second.limits) limits.push_back(limit);
+    const auto selected = admission::select_limits(
+        queue, limits, [&](const std::string& name) { return name == consumer.config().queue; });
+    if (selected.stop_all())
+        throw queue.located(Error(ErrorCode::invalid_config, selected.problem));
+}
+
 void BrokerDeclarations::open(
     const runtime::Runtime& runtime, db::Database& database, const PushEffectsByTable& effects,
     notify::Notifier& notifier, const BrokerConfig& options,
@@ -46,7 +58,7 @@ void BrokerDeclarations::open(
         if (!declared.schedules.empty()) tables.insert(name);
         declarers_.try_emplace(
             name, runtime, database, polls.at(name), effects, *options.observer, declared);
-        declarers_.at(name).declare(!drains);
+        declarers_.at(name).declare(!drains, options.declaration_age);
     }
     if (!options.use_control_tables || drains) return;
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "engine/broker/declarer.hpp"
-#include "engine/consume/subscription_config.hpp"
+#include "engine/consume/consumer.hpp"
 #include "engine/cron/schedule_runner.hpp"
 #include "engine/notify/notifier.hpp"
 
@@ -24,6 +24,9 @@ public:
 
     // Throws as open() would, but stores nothing.
     void check(db::Database& database, const PushEffectsByTable& effects) const;
+
+    // Throws `invalid_config` if the subscription could not enforce one of the declared limits.
+    void check_limits_of(const consume::Consumer& consumer) const;
 
     // Stores the declarations and creates the runners. Throws Error if a schedule does not fit its
     // table, or storing fails. The arguments must outlive this object.

@@ -1,6 +1,8 @@
 #include "engine/broker/declarer.hpp"
 
 #include "engine/consume/reporter.hpp"
+#include "engine/control/installation.hpp"
+#include "engine/control/registration.hpp"
 #include "engine/cron/definition.hpp"
 #include "foundation/base/uuid.hpp"
 #include "foundation/base/value_conversions.hpp"
@@ -36,7 +38,12 @@ void TableDeclarations::add(const TableSpec& described, const Limit& limit) {
 
 void TableDeclarations::check(db::Database& database, const PushEffectsByTable& effects) const try {
     const auto timeouts = database.lock_limits(default_lock_timeout);
-    if (!limits.empty()) control::SharedState(database, table.name(), timeouts).require("a limit");
+    control::Schema schema(database, table.name());
+    if (const auto gap = control::inspect(schema).gap; !gap.empty())
+        throw Error(
+            ErrorCode::schema, fmt::format(
+                                   "cannot declare a limit or a schedule, because {}: run \"{}\"",
+                                   gap, control::command_for("migrate", table.name())));
     if (schedules.empty()) return;
     cron::ScheduleStore(database, table.name(), timeouts).require();
     const cron::ScheduledJobs jobs(database, table, effects, timeouts);
@@ -84,7 +91,9 @@ Declarer::Declarer(
       }) {}
 
 // The heartbeat comes first, so that no other process takes these declarations for those of a dead one.
-void Declarer::declare(bool runs_schedules) try {
+void Declarer::declare(bool runs_schedules, std::chrono::milliseconds age) try {
+    shared_.require("declaring a limit or a schedule");
+    schedules_.require();
     std::set<std::string> subjects;
     for (const auto& [subject, limit] : declared_.limits) {
         subjects.insert(subject);
@@ -95,10 +104,13 @@ void Declarer::declare(bool runs_schedules) try {
         subjects.insert(subject);
         if (runs_schedules) identity_.declarations[subject] = cron::digest_of(schedule);
     }
-    shared_.require("declaring a limit or a schedule");
-    schedules_.require();
-    identity_.declared_at = shared_.now();
+    identity_.declared_at = shared_.now() - age;
     send_heartbeat();
+    const auto live = shared_.workers();
+    std::erase_if(subjects, [&](const std::string& subject) {
+        const auto* winner = control::newest_declarer(live, subject);
+        return winner != nullptr && winner->id != identity_.id;
+    });
     if (!declared_.schedules.empty()) follow_renames();
     store(subjects);
     const auto stored = shared_.declarations(&stored_);
@@ -194,6 +206,7 @@ void Declarer::follow_renames() {
 
 void Declarer::send_heartbeat() {
     WorkerInfo worker = identity_;
+    worker.stopping = stopping_;
     worker.heartbeat_at = consume::as_wall_time(shared_.timeline().now());
     shared_.report(worker, {});
 }

@@ -7,6 +7,7 @@
 
 #include <rowq/observer.hpp>
 
+#include <atomic>
 #include <future>
 #include <set>
 
@@ -21,7 +22,7 @@ struct TableDeclarations {
     // Both throw `invalid_config` if the declaration is invalid.
     void add(const TableSpec& described, Schedule schedule); // also if its name has been declared
     void add(const TableSpec& described, const Limit& limit);
-    // Throws Error if the control tables are missing, or a schedule does not fit the table.
+    // Throws Error if the control tables are incomplete, or a schedule does not fit the table.
     void check(db::Database& database, const PushEffectsByTable& effects) const;
 };
 
@@ -40,9 +41,9 @@ public:
         const std::shared_ptr<control::TablePoll>& poll, PushEffectsByTable effects,
         Observer& observer, TableDeclarations declared);
 
-    // Writes the first heartbeat, and stores the declarations. Unless the broker `runs_schedules`, its
-    // heartbeats omit them, so that they cannot win against a broker that does. Throws Error.
-    void declare(bool runs_schedules);
+    // Writes the first heartbeat, and stores the declarations that no other process wins. Unless the broker
+    // `runs_schedules`, its heartbeats omit them. For `age`, see BrokerOptions::declaration_age(). Throws Error.
+    void declare(bool runs_schedules, std::chrono::milliseconds age);
     // Removes that heartbeat again, if the database allows it.
     void withdraw();
     // With the declarations. Call declare() first.
@@ -50,6 +51,10 @@ public:
 
     // A broker without a subscription to the table has no TableAgent, so its declarer sends the heartbeats.
     void start(bool sends_heartbeats);
+    void announce_shutdown() noexcept {
+        stopping_ = true;
+        heartbeats_.wake();
+    }
     // Stops the services and removes the heartbeat that they have sent, in the background.
     [[nodiscard]] std::future<void> sign_off();
     void stop() noexcept;
@@ -72,6 +77,7 @@ private:
         outdated_; // the subjects that the last comparison has found to need storing
     bool has_warned_ = false;
     bool sends_heartbeats_ = false;
+    std::atomic<bool> stopping_ = false;
     std::promise<void> signed_off_;
     runtime::Service comparing_, heartbeats_, signing_off_;
 };

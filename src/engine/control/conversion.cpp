@@ -28,9 +28,12 @@ public:
     explicit Conversion(Schema& schema) : schema_(schema) {}
 
     void run() {
-        require_last_migration();
         require_no_workers(schema_, action);
-        require_no_unfinished_steps();
+        // Once the conversion has begun, rowq 0.11 can no longer remove these obstacles.
+        if (schema_.catalog_of(sql::migrations_table).find("schema_version") == nullptr) {
+            require_last_migration();
+            require_no_unfinished_steps();
+        }
         for (const auto& table : sql::baseline_tables(control_)) reshape(table);
         require_no_workers(schema_, action); // one may have started just before the first change
         for (const auto& statement : sql_.updates) schema_.write(statement);
@@ -58,7 +61,6 @@ private:
 
     void require_last_migration() {
         constexpr int last_migration = 15;
-        if (schema_.catalog_of(sql::migrations_table).find("schema_version") != nullptr) return;
         if (number(schema_.read(sql_.select_last_migration).at(0, 0)) < last_migration)
             throw Error(
                 ErrorCode::invalid_config,

@@ -9,7 +9,7 @@
 
 namespace rowq::detail::control {
 
-// Returns false if there is nothing to convert. Throws `invalid_config`, before any change, if a worker is
+// Returns false if there is nothing to convert. Throws `invalid_config` if a worker is
 // alive, an unfinished job has steps, or the tables are older than 0.11. Safe to run concurrently.
 [[nodiscard]] bool convert_from_0_11(Schema& schema);
 

@@ -50,6 +50,17 @@ std::vector<std::string> read_names(Schema& schema, const std::string& statement
     return names;
 }
 
+// Returns their versions.
+std::vector<int> apply_migrations(Schema& schema, int after_version) {
+    std::vector<int> applied;
+    for (const auto& migration : sql::migrations(schema.statements())) {
+        if (migration.version <= after_version) continue;
+        for (const auto& statement : migration.statements) schema.add_if_missing(statement);
+        applied.push_back(migration.version);
+    }
+    return applied;
+}
+
 } // namespace
 
 std::optional<int> compatible_version(Schema& schema) {
@@ -112,16 +123,16 @@ MigrateResult migrate(Schema& schema) try {
     result.converted = !on_data_node && convert_from_0_11(schema);
     const auto found = inspect(schema);
     result.version = std::max(found.version, sql::schema_version);
-    // All migrations are repeated, which also brings back a table that has been dropped.
     if (!found.gap.empty() || found.version < sql::schema_version) {
         if (on_data_node) // new tables would exist on this node only
             throw Error(
                 ErrorCode::invalid_config,
                 "this server is a Citus data node: migrate on the coordinator");
-        for (const auto& migration : sql::migrations(schema.statements())) {
-            for (const auto& statement : migration.statements) schema.alter(statement);
-            result.applied.push_back(migration.version);
-        }
+        // Tables that are incomplete at the present version have lost one, which its migration brings back.
+        result.applied =
+            apply_migrations(schema, found.version < sql::schema_version ? found.version : 0);
+        if (const auto gap = inspect(schema).gap; !gap.empty())
+            throw Error(ErrorCode::schema, gap + ": finish restoring the dump, and migrate again");
     }
     if (citus && !on_data_node) schema.write(sql::share_control_tables_ddl(schema.job_table()));
     return result;

@@ -134,6 +134,12 @@ void Schema::alter(const std::string& statement) {
     }
 }
 
+void Schema::add_if_missing(const std::string& statement) try {
+    alter(statement);
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::duplicate) throw;
+}
+
 Error Schema::explained(const Error& error) const {
     if (error.cause() != ErrorCause::lock_not_available) return error.at(job_table_, "");
     const auto text = fmt::format(

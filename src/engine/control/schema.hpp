@@ -50,6 +50,8 @@ public:
     // Like write(), for DDL on a table that is in use. It waits for its lock in short turns, between
     // which the statements that have queued up behind it can run.
     void alter(const std::string& statement);
+    // Like alter(), for a column or an index that may exist already.
+    void add_if_missing(const std::string& statement);
 
 private:
     [[nodiscard]] Error explained(const Error& error) const;

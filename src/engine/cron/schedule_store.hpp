@@ -79,7 +79,7 @@ public:
     // `enqueue` may be called again after a rollback, and on another thread.
     using Enqueue = std::function<ScheduleInfo(db::Transaction&)>;
     [[nodiscard]] bool advance(
-        const StoredSchedule& stored, const Enqueue& enqueue, const std::string& progress = {});
+        const StoredSchedule& stored, const Enqueue& enqueue, const std::string& progress);
 
 private:
     [[nodiscard]] Reading read_rows(db::Call call);

@@ -228,9 +228,6 @@ detail::sql::InitOptions set_up_table(
             .at(options.name, "");
     if (!options.allow_replication)
         refuse_published_tables(control_schema(broker, options.name, lock_timeout), true);
-    if (auto schema = control_schema(broker, options.name, lock_timeout);
-        upgrades && schema.has_tables_of_0_11())
-        detail::control::migrate(schema);
     // Even DDL that changes nothing needs privileges, and on PostgreSQL it blocks writers.
     const bool is_new =
         (upgrades || !detail::admin::is_initialized(*database, wanted, lock_timeout)) &&

@@ -19,7 +19,8 @@ TableSpec TableUpgrade::described(const sql::Catalog& catalog) const {
 void TableUpgrade::add_columns() {
     const auto catalog = schema_.job_table_catalog();
     const auto existing = sql::with_existing_columns(options_, catalog);
-    for (const auto& ddl : sql::missing_columns_ddl(dialect_, existing, catalog)) alter(ddl);
+    for (const auto& ddl : sql::missing_columns_ddl(dialect_, existing, catalog))
+        schema_.add_if_missing(ddl);
 }
 
 void TableUpgrade::add_indexes() {
@@ -30,7 +31,7 @@ void TableUpgrade::add_indexes() {
         if (concurrent && schema_.read(concurrent->is_needed).rows() > 0)
             run_outside_transaction(concurrent->create);
         else
-            alter(ddl);
+            schema_.add_if_missing(ddl);
         if (concurrent && !sql::has_index_of(dialect_, schema_.job_table_catalog(), ddl))
             run_outside_transaction(concurrent->repair);
     }
@@ -40,14 +41,7 @@ void TableUpgrade::adapt_to_cluster() {
     const auto catalog = schema_.job_table_catalog();
     if (const auto ddl =
             preflight::cluster_index_ddl(database_, {dialect_, described(catalog), catalog}))
-        alter(*ddl);
-}
-
-// Another process may have added the same column or index.
-void TableUpgrade::alter(const std::string& statement) try {
-    schema_.alter(statement);
-} catch (const Error& error) {
-    if (error.cause() != ErrorCause::duplicate) throw;
+        schema_.add_if_missing(*ddl);
 }
 
 void TableUpgrade::run_outside_transaction(const std::string& statement) try {

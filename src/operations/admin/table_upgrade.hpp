@@ -22,7 +22,6 @@ public:
 
 private:
     [[nodiscard]] TableSpec described(const sql::Catalog& catalog) const;
-    void alter(const std::string& statement);
     void run_outside_transaction(const std::string& statement);
 
     db::Database& database_;

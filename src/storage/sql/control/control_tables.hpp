@@ -84,7 +84,6 @@ public:
 
     // The parts from which the other files of this folder build their statements.
     [[nodiscard]] db::Kind kind() const noexcept { return kind_; }
-    [[nodiscard]] bool is_mysql() const noexcept;
     [[nodiscard]] const std::string& schema() const noexcept { return schema_; }
     [[nodiscard]] const Dialect& dialect() const noexcept { return dialect_; }
     [[nodiscard]] std::string pick(

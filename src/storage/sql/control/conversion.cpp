@@ -99,7 +99,7 @@ std::vector<std::string> reshape_table(
     return ddl;
 }
 
-// The records named "b", "f" and "p" are no steps, and mean the same in this version.
+// The records named "b", "f" and "p" are no steps, and this version reads them too.
 std::string select_unfinished_with_steps(
     const ControlSql& control, const std::string& job_table, const Catalog& jobs,
     const Catalog& promises, const Catalog& waits) {

@@ -28,9 +28,9 @@ struct ConversionSql {
     std::string select_last_migration;
     std::string select_tables_with_promises; // -> job table
 
-    // What plain SQL can convert. The last one reads unique_keys_of_0_11.
+    // What plain SQL can convert.
     std::vector<std::string> updates;
-    std::string copy_unique_windows;
+    std::string copy_unique_windows; // reads unique_keys_of_0_11
 
     std::string select_requests;     // -> job table, id, job_id, action, fingerprint, requested_ms
     db::Query insert_cancel_request; // (the same)

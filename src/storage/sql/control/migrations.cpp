@@ -246,7 +246,8 @@ std::vector<std::string> create_control_table(
 // To change the control tables, append a migration and raise schema_version. Never edit one that has
 // been released.
 // - Each statement must be idempotent. Migrations take no lock and use no transaction, because
-//   MySQL commits DDL implicitly, so a statement can run twice or concurrently.
+//   MySQL commits DDL implicitly, so a statement can run twice or concurrently. The error about
+//   a column or an index that exists is ignored.
 // - A migration only adds tables, indexes, and columns that are nullable or have a default, because
 //   older workers keep running.
 // - If older workers would misread what a release stores, raise compatible_since. They then do not start.

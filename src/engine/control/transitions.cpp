@@ -27,7 +27,9 @@ std::vector<StoredJob> read_stored_jobs(const sql::TableSql& t, const db::Result
              .has_wait_mark = lifecycle::is_wait_mark(due_at),
              .incarnation = history::stored_incarnation(text(4)),
              .error = text(5),
-             .ordered_key = text(6)});
+             .ordered_key = text(6),
+             .kind = text(8),
+             .headers = text(7)});
     }
     return jobs;
 }

@@ -1,6 +1,7 @@
 #include "features/workflow/effects.hpp"
 
 #include "engine/control/shared_state.hpp"
+#include "features/workflow/death_hooks.hpp"
 #include "features/workflow/wakeups.hpp"
 #include "storage/sql/workflow/job_groups.hpp"
 #include "storage/sql/workflow/waits.hpp"
@@ -42,7 +43,8 @@ void add_result(
         .keep = keep,
         .check_at = now + (is_revived ? default_keep_result : keep),
         .queue = is_revived ? "" : job.queue, // a redrive also applies in a dead-letter queue
-        .note = std::move(details.note)};
+        .note = std::move(details.note),
+        .incarnation = job.incarnation};
     effects.push_back(Store::insert(sql.resolve_promises, result));
     wake_waiters(store, result.owner, effects);
     const auto& group = job.marker.job_group;
@@ -56,6 +58,7 @@ void add_result(
 // A user who cannot see the control tables changes jobs as plain SQL does, and the sweep notices.
 bool can_open(Store& store, const control::InspectSchema& inspect) try {
     store.statements(inspect);
+    store.confirm_time(inspect);
     return true;
 } catch (const Error& error) {
     if (!control::is_unavailable(error)) throw;
@@ -72,6 +75,13 @@ void add_event_effects(
     const auto& sql = store.statements();
     const auto& wanted = transition->effects;
     const auto key = rowq::to_string(job.id);
+    if (wanted.pushes_death_hook && details.death_hook != nullptr && !is_death_hook(job.headers)) {
+        const Death death{
+            job.id,          job.kind,
+            job.queue,       wanted.result.value(),
+            details.attempt, fixed_error(*transition).value_or(details.value.value_or(""))};
+        effects.push_back(push_death_hook(store, *details.death_hook, death, job.headers));
+    }
     if (wanted.result && job.marker.keep_result)
         add_result(store, *transition, job, std::move(details), effects);
     if (wanted.ends_waits)
@@ -79,7 +89,7 @@ void add_event_effects(
     if (wanted.rechecks_waits && (job.has_wait_mark || transition->to == lifecycle::State::waiting))
         recheck_job(store, key, effects);
     if (wanted.lifts_deadline && job.marker.expires_at)
-        effects.push_back(store.start_record(key, job.incarnation));
+        effects.push_back(store.lift_deadline(key, job.incarnation));
 }
 
 control::TransitionEffects transition_effects(std::shared_ptr<Store> store) {

@@ -27,10 +27,9 @@ bool is_plain(const PushOptions& options) {
            !options.run_anyway && !options.expires;
 }
 
-std::optional<Id> job_of_running_step(std::string_view table) {
-    if (Run::in_step == nullptr || Run::in_step->store.described().name() != table)
-        return std::nullopt;
-    return Run::in_step->id;
+const Run* run_of_open_step(std::string_view table) {
+    if (Run::in_step == nullptr || Run::in_step->store.described().name() != table) return nullptr;
+    return Run::in_step;
 }
 
 // A dependent is inserted as waiting. If its parents turn out to be done, it is woken before the commit.
@@ -46,6 +45,8 @@ public:
             if (!is_plain(options))
                 options.headers =
                     plan.marker.added_to(options.headers ? options.headers->text() : "{}");
+            // By a clock that is ahead, the job could become due only after its deadline.
+            if (options.expires && options.delay) options.due_at = now_ + *options.delay;
             if (plan.marker.has_parents) options.due_at = lifecycle::waiting_time;
             marked.push_back({one.queue, options, {store_->described(), one.queue, options, 1}});
         }
@@ -64,10 +65,15 @@ public:
         Effects effects;
         for (const auto& group : groups) join_job_group(in, group);
         const Names parent_owners(parents.begin(), parents.end());
-        // A promise under such a parent's id is that of an earlier job.
-        for (const auto& plain : Reader(*store_, &in).jobs_without_result(parent_owners))
-            store_->reject_unknown(plain);
-        const auto known = hold(in, parent_owners);
+        // The rows come first, because a parent that leaves the table stores its incarnation in its promise.
+        const auto newest = Reader(*store_, &in).newest_jobs(parent_owners);
+        auto known = hold(in, parent_owners);
+        for (const auto& [parent, job] : newest) {
+            // The promise under a parent's id may be that of an earlier job.
+            if (!known.contains(parent) || !job.has_result_of(known.at(parent).incarnation))
+                store_->reject_unknown(parent);
+            if (!job.incarnation.empty()) known.at(parent).incarnation = job.incarnation;
+        }
         for (const auto& one : parents) {
             if (!known.contains(one) ||
                 (one.starts_with(owner::job_group) && known.at(one).state == ResultState::deleted))
@@ -84,19 +90,27 @@ public:
             if (const auto deadline = plan_of(job).marker.expires_at)
                 watch_deadline(*store_, store_->key_of(job.id), *deadline, now_, effects);
         }
-        if (pusher_) link_to_pusher(*pusher_, jobs, effects);
+        if (pusher_ != nullptr) link_to_pusher(in, jobs, effects);
         return effects;
     }
 
-    // The job group would not wait for an existing job that is not its member.
-    void check_duplicates(db::Transaction& in, std::span<const Id> kept) override {
+    // The caller expects the result or the membership that it has asked for, so the existing job must have it.
+    void check_duplicates(db::Transaction& in, std::span<const Duplicate> kept) override {
+        if (!plans_.front().marker.keep_result) return;
         const auto& group = plans_.front().marker.job_group;
-        if (group.empty()) return;
         Names owners;
-        for (const auto& id : kept) owners.push_back(owner::of(owner::job, store_->key_of(id)));
+        for (const auto& job : kept) {
+            if (!job.row_keeps_result || !group.empty())
+                owners.push_back(owner::of(owner::job, store_->key_of(job.id)));
+        }
         auto known = hold(in, owners);
         for (const auto& one : owners) {
-            if (known[one].job_group != group)
+            if (group.empty() && !known.contains(one))
+                store_->reject(fmt::format(
+                    "the push asks for a result, but is a duplicate of job {}, for which none is kept: "
+                    "give all pushes of this unique key a keep_result (--result) that is at least as long as their window",
+                    owner::subject(one)));
+            if (!group.empty() && known[one].job_group != group)
                 store_->reject(fmt::format(
                     "job {} has this unique key but is not a member of the job group \"{}\", which would "
                     "not wait for it: put the job group's name into the key",
@@ -120,7 +134,8 @@ private:
     }
 
     [[nodiscard]] Timestamp due_time(const PushOptions& options) const {
-        return options.due_at.value_or(now_ + options.delay.value_or(std::chrono::seconds(0)));
+        return options.due_at.value_or(
+            broker_now_ + options.delay.value_or(std::chrono::seconds(0)));
     }
 
     void check(const PushOptions& options) const {
@@ -161,7 +176,9 @@ private:
                  .has_parents = has_parents(options),
                  .job_group = options.job_group.value_or("")},
             .relation = options.run_anyway ? Wait::Relation::after_any : Wait::Relation::after,
-            .due_at = sql_.table().table.time(Role::due_at).round_due_time(due_time(options), now_),
+            .due_at = sql_.table()
+                          .table.time(Role::due_at)
+                          .round_due_time(due_time(options), broker_now_),
             .queue = settings.queue,
             .kind = shortened(options.kind.value_or(""), max_name_bytes)};
         if (plan.marker.result_is_optional) plan.marker.keep_result = default_keep_result;
@@ -260,6 +277,7 @@ private:
             if (parent == owner::of(owner::job, wait.job))
                 store_->reject("a job cannot be its own parent");
             wait.owner = parent;
+            wait.awaited_incarnation = known.at(parent).incarnation;
             ++wait.ordinal;
             effects.push_back(Store::insert(sql_.replace_waits, wait));
         }
@@ -272,15 +290,26 @@ private:
     }
 
     // A job that pushes children in a step may await them much later.
-    void link_to_pusher(const Id& pusher, std::span<const Job> jobs, Effects& effects) const {
+    void link_to_pusher(db::Transaction& in, std::span<const Job> jobs, Effects& effects) const {
+        Names children;
+        for (const auto& job : jobs) {
+            const auto& marker = plan_of(job).marker;
+            if (marker.keep_result && marker.job_group.empty())
+                children.push_back(owner::of(owner::job, store_->key_of(job.id)));
+        }
+        auto rows = Reader(*store_, &in).newest_jobs(children);
         std::set<std::string> linked;
-        Wait wait{.job = store_->key_of(pusher), .check_at = store_->now() + recheck_interval};
+        Wait wait{
+            .job = store_->key_of(pusher_->id),
+            .check_at = store_->now() + recheck_interval,
+            .job_incarnation = pusher_->incarnation()};
         for (const auto& job : jobs) {
             const auto& marker = plan_of(job).marker;
             if (!marker.keep_result) continue;
             wait.owner = marker.job_group.empty() ? owner::of(owner::job, store_->key_of(job.id))
                                                   : owner::of(owner::job_group, marker.job_group);
             wait.ordinal = store_->next_serial();
+            wait.awaited_incarnation = rows[wait.owner].incarnation;
             if (linked.insert(wait.owner).second)
                 effects.push_back(Store::insert(sql_.add_waits, wait));
         }
@@ -288,8 +317,8 @@ private:
 
     const std::shared_ptr<Store> store_;
     const WorkflowSql& sql_;
-    const Timestamp now_ = store_->now();
-    const std::optional<Id> pusher_ = job_of_running_step(store_->described().name());
+    const Timestamp now_ = store_->now(), broker_now_ = store_->broker_time();
+    const Run* const pusher_ = run_of_open_step(store_->described().name());
     std::vector<Plan> plans_; // like Inserts::settings
     std::set<std::string> rechecks_;
 };
@@ -297,10 +326,12 @@ private:
 } // namespace
 
 PushEffects::Source push_effects(const std::shared_ptr<Store>& store) {
-    return [store](std::vector<Inserts::Settings>& settings, const PushEffects::Read& read) {
-        return std::ranges::all_of(settings, is_plain, &Inserts::Settings::options)
-                   ? nullptr
-                   : std::make_shared<WorkflowPush>(store, settings, read);
+    return [store](
+               std::vector<Inserts::Settings>& settings,
+               const PushEffects::Read& read) -> std::shared_ptr<PushEffects> {
+        if (std::ranges::all_of(settings, is_plain, &Inserts::Settings::options)) return nullptr;
+        store->confirm_time(read);
+        return std::make_shared<WorkflowPush>(store, settings, read);
     };
 }
 

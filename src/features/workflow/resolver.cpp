@@ -23,6 +23,7 @@ constexpr auto agenda_interval = 1s;
 constexpr auto maintainer_delay = 2 * agenda_interval;
 constexpr auto sweep_interval = 5s;
 constexpr auto pruning_interval = 10s;
+constexpr std::string_view storing_rules = "store the worker's dead letters and death hooks";
 
 // Stored as the two numbers, with a space between them.
 struct SweepPosition {
@@ -68,12 +69,6 @@ void Resolver::notify(std::optional<Timestamp> timeout) {
     next_timer_ = std::min(next_timer_, *timeout);
 }
 
-void Resolver::write_soon(claim::Effect statement) {
-    const std::lock_guard lock(mutex_);
-    unwritten_.push_back(std::move(statement));
-    resolving_.wake();
-}
-
 // A table that cannot have workflows is no problem until a push or a handler asks for one.
 bool Resolver::is_usable(Time now) try {
     if (store_->is_open() || now < next_search_ || !callbacks_.has_control_tables())
@@ -86,12 +81,20 @@ bool Resolver::is_usable(Time now) try {
     return false;
 }
 
-// A settlement does this too, but not for a job that dies before its handler asks for its steps.
-void Resolver::register_dead_letter_tables() {
-    std::erase_if(unregistered_tables_, [&](const std::string& name) {
-        const Effects insert{register_dead_letter_table(*store_, name)};
-        return attempt("register the dead-letter table", [&] { store_->write_briefly(insert); });
-    });
+void Resolver::declare(control::DeathRules rules, bool uses_control_tables) {
+    unstored_rules_ = std::move(rules);
+    if (!unstored_rules_.hooks.empty())
+        store_rules();
+    else if (uses_control_tables)
+        attempt(storing_rules, [&] { store_rules(); });
+}
+
+void Resolver::store_rules() {
+    const auto database = store_->database();
+    control::Schema schema(*database, store_->described().name(), 500ms);
+    if (unstored_rules_.store(schema)) unstored_rules_ = {};
+    if (!unstored_rules_.hooks.empty())
+        schema.require(control::TableAccess::missing, "on_death", "");
 }
 
 // Claims report outages and locks, so this stays silent about them.
@@ -119,9 +122,7 @@ Resolver::Time Resolver::resolve_due(Time now) {
     std::unique_lock lock(mutex_);
     const bool is_notified = std::exchange(is_notified_, false);
     const bool polls = agenda_.is_due(now) || next_timer_ <= store_->now();
-    const auto unwritten = std::exchange(unwritten_, {});
     lock.unlock();
-    attempt("record the start of a job", [&] { store_->write_briefly(unwritten); });
     const auto changes = changes_;
     bool has_more = false;
     const bool succeeded = attempt("wake waiting jobs", [&] {
@@ -146,7 +147,7 @@ Resolver::Time Resolver::resolve_due(Time now) {
 }
 
 bool Resolver::poll(bool checks_all_timeouts) {
-    register_dead_letter_tables();
+    attempt(storing_rules, [&] { store_rules(); });
     std::unique_lock lock(mutex_);
     // The poll's answer may be older than the wait that has set the timer.
     const auto began = store_->now();
@@ -158,6 +159,11 @@ bool Resolver::poll(bool checks_all_timeouts) {
     }
     lock.unlock();
     const auto agenda = Store::read_briefly(sql::select_agenda(store_->statements()), agenda_);
+    if (const auto time = as_timestamp(agenda.at(0, 4))) {
+        const auto present = store_->timeline().now();
+        store_->database()->server_time()->observe(
+            *time, present - agenda_.asked_at(), present - agenda_.answered_at());
+    }
     const auto time_at = [&](std::size_t column) {
         const auto& value = agenda.at(0, column);
         return as_integer(value) ? clamped_time<std::chrono::microseconds>(value)
@@ -186,6 +192,7 @@ bool Resolver::consume_wakeups() {
     const auto& sql = store_->statements();
     if (!sql::can_wait(sql.table()))
         return false; // leaves them to a worker with a fuller description
+    store_->confirm_time();
     std::optional<WakePass> pass;
     Names jobs;
     Effects upkeep; // deletes the wake-ups, and leaves new ones for the jobs beyond max_jobs
@@ -262,7 +269,7 @@ void Resolver::report(const WakePass& pass) {
     history::write_rest_later(pass.records());
     pass.wake_queues();
     const auto& table = store_->described().name();
-    for (const auto& [job, event] : pass.changes()) {
+    for (const auto& [job, event, reason] : pass.changes()) {
         if (event == lifecycle::Event::expire)
             callbacks_.report(
                 {.kind = Event::Kind::expired,

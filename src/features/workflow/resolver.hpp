@@ -8,6 +8,7 @@
 //   maintains the table checks one page of waits every five seconds. If several do, they take turns.
 #pragma once
 
+#include "engine/control/death_rules.hpp"
 #include "features/workflow/retention.hpp"
 #include "features/workflow/wake_pass.hpp"
 #include "foundation/runtime/service.hpp"
@@ -28,14 +29,13 @@ public:
         const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
         std::shared_ptr<Store> store, Callbacks callbacks);
 
-    // Before the services start: jobs in this table keep their steps, because a redrive resumes them.
-    void add_dead_letter_table(const std::string& name) { unregistered_tables_.insert(name); }
+    // Call before the services start. Throws Error if death hooks cannot be stored now. For the other
+    // rules, each poll tries again.
+    void declare(control::DeathRules rules, bool uses_control_tables);
     [[nodiscard]] std::array<runtime::Service*, 2> services() { return {&resolving_, &pruning_}; }
 
     // Call after committing a wake-up. `timeout`: that of a wait that has just begun.
     void notify(std::optional<Timestamp> timeout = {});
-    // Commits a statement in the background, together with others. Tries only once.
-    void write_soon(claim::Effect statement);
     // Does all work that is due, on the calling thread.
     void catch_up();
     // Of the wake-ups and timeouts that the last poll has seen; Timestamp::max() if there were none.
@@ -45,7 +45,7 @@ private:
     using Time = runtime::Time;
 
     [[nodiscard]] bool is_usable(Time now);
-    void register_dead_letter_tables();
+    void store_rules();
     // Returns false if `work` has failed.
     bool attempt(std::string_view action, const std::function<void()>& work);
     void warn_once(std::string_view action, const Error& error);
@@ -68,14 +68,13 @@ private:
     control::PolledRead next_promise_check_; // for pruning_
 
     std::mutex pass_mutex_; // held during a step; guards the next members
-    std::set<std::string> unregistered_tables_;
+    control::DeathRules unstored_rules_;
     control::PolledRead agenda_;
     Time next_search_ = {};
     std::size_t changes_ = 0;
 
     std::mutex mutex_; // guards the next members
     bool is_notified_ = false;
-    Effects unwritten_;
     Time next_pass_ = {};
     Timestamp next_timer_ = Timestamp::max(); // the earliest known check_at of a wait
     // Timeouts that this process has set, and that the maintainer's poll may learn of too late.

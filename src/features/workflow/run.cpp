@@ -1,6 +1,6 @@
 #include "features/workflow/run.hpp"
 
-#include "features/workflow/retention.hpp"
+#include "features/workflow/death_hooks.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/workflow/waits.hpp"
 
@@ -27,18 +27,31 @@ bool TestReplays::covers(const Id& job) {
     return jobs_.contains(job);
 }
 
-Run::Run(std::shared_ptr<const RunContext> shared, const Content& job, Marker found)
-    : context(std::move(shared)), id(job.id), marker(std::move(found)), queue_(job.queue) {}
+Run::Run(
+    std::shared_ptr<const RunContext> shared, const Content& job, Marker found,
+    const consume::JobPolicy& policy)
+    : context(std::move(shared)),
+      id(job.id),
+      marker(std::move(found)),
+      row_{id, lifecycle::State::running, job.queue, marker},
+      death_hook_(find_death_hook(context->death_hooks, job.queue, job.kind)),
+      attempt_(job.attempt),
+      due_at_(job.due_at),
+      expires_(is_death_hook(job.headers) ? std::nullopt : policy.expires) {
+    row_.incarnation = history::stored_incarnation(job.incarnation);
+    if (death_hook_ == nullptr) return;
+    row_.kind = job.kind;
+    row_.headers = job.headers;
+}
 
 void Run::prepare() try {
     if (failure_) throw Error(*failure_);
     if (std::exchange(prepared_, true)) return;
     store.statements();
-    if (context->replays->covers(id)) static_cast<void>(recorder.had_records());
+    store.confirm_time();
+    if (context->replays->covers(id)) static_cast<void>(recorder.incarnation());
     if (marker.has_parents) wait_for_parents();
-    if (!marker.expires_at || halted_by()) return;
-    store.require_steps();
-    is_first_start_ = !recorder.had_records();
+    if (!halted_by()) deadline_ = read_deadline();
 } catch (const Error& error) {
     failure_ = error;
     throw;
@@ -56,21 +69,16 @@ void Run::wait_for_parents() {
     gate.suspend(parents_);
 }
 
-// The attempt column cannot tell whether a job has started: a snooze uses no attempt, and a crash uses
-// one of each prefetched job. So the first start is stored like a step.
-claim::Effect Run::start_record() { return store.start_record(key, recorder.incarnation()); }
-
-// If a receiver's record comes too late or fails, the settlement stores it. Only a crash can lose it, and
-// the job then expires, which is the safe side.
-void Run::start() {
-    if (!is_first_start_) return;
-    if (context->has_receiver)
-        context->resolver->write_soon(start_record());
-    else
-        store.write({start_record()});
+// A job's own deadline takes precedence over the worker's setting.
+std::optional<Timestamp> Run::read_deadline() {
+    if (!marker.expires_at && !expires_) return std::nullopt;
+    store.require_steps();
+    if (recorder.was_deadline_lifted()) return std::nullopt;
+    if (marker.expires_at || !due_at_) return marker.expires_at;
+    return recorder.first_due_time(*due_at_, attempt_) + expires_.value();
 }
 
-bool Run::is_overdue() const { return is_first_start_ && marker.is_overdue(store.now()); }
+bool Run::is_overdue() const { return deadline_ && *deadline_ <= store.now(); }
 
 // A step may settle its own delivery. Any other open call could still fail, or need a wait.
 void Run::close(bool has_succeeded) noexcept {
@@ -90,7 +98,7 @@ bool Run::after_open_call(std::function<void()> action) {
     return in_step != this && gate.after_open_call(std::move(action));
 }
 
-void Run::add_effects(const consume::Decision& decision, bool has_run, Effects& effects) noexcept {
+void Run::add_effects(const consume::Decision& decision, Effects& effects) noexcept {
     using enum lifecycle::Event;
     if (!store.is_open()) return; // the control tables cannot be used, so the row tells all
     const auto event = decision.event();
@@ -99,17 +107,13 @@ void Run::add_effects(const consume::Decision& decision, bool has_run, Effects& 
     if (event == ack) details = std::move(result_);
     if (event == die)
         details = {decision.failure ? decision.failure->last_error : "", context->dead_letter};
-    add_event_effects(
-        store, event, {id, lifecycle::State::running, queue_, marker}, effects, std::move(details));
+    if (event == die && decision.failure)
+        details.attempt = static_cast<int>(decision.failure->attempt);
+    details.death_hook = death_hook_;
+    add_event_effects(store, event, row_, effects, std::move(details));
 
     if (event == wait) add_waits(effects);
     recorder.add_effects(event, effects);
-    // A dead letter must not expire in its new queue either.
-    if (is_first_start_ && (has_run || event == die) && event != ack)
-        effects.push_back(start_record());
-    if (event == die && !context->dead_letter.empty() &&
-        !store.described().moves_dead_letters_to_queue())
-        effects.push_back(register_dead_letter_table(store, context->dead_letter));
 }
 
 // The settlement writes the waits, so a worker that has lost the job changes nothing.
@@ -117,6 +121,7 @@ void Run::add_waits(Effects& effects) {
     const auto version = store.next_serial();
     for (auto& wait : gate.waits()) {
         wait.job = key;
+        wait.job_incarnation = incarnation();
         wait.version = version;
         wait.check_at = wait.until.value_or(never_checked);
         effects.push_back(Store::insert(store.statements().replace_waits, wait));
@@ -124,6 +129,9 @@ void Run::add_waits(Effects& effects) {
 }
 
 void Run::committed(const consume::Decision& decision) noexcept {
+    if (death_hook_ != nullptr &&
+        lifecycle::find(row_.state, decision.event())->effects.pushes_death_hook)
+        store.wake(death_hook_->queue.empty() ? row_.queue : death_hook_->queue);
     if (decision.event() == lifecycle::Event::wait) {
         for (const auto& wait : gate.waits()) context->resolver->notify(wait.until);
     } else if (marker.keep_result && lifecycle::has_effects(decision.event())) {

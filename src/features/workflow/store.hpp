@@ -53,10 +53,11 @@ public:
 
     using Read = std::function<db::Result(const std::string& statement)>;
 
-    // `notifier` may be empty.
+    // `clock` tells the database's time. `broker_clock` defaults to it, and `notifier` may be empty.
     Store(
         std::weak_ptr<db::Database> database, std::shared_ptr<const Clock> clock,
-        std::weak_ptr<notify::Notifier> notifier, TableSpec table);
+        std::weak_ptr<notify::Notifier> notifier, TableSpec table,
+        std::shared_ptr<const Clock> broker_clock = {});
     Store(Broker& broker, TableSpec table);
 
     // `read`: how to inspect the table on first use, if not through any connection.
@@ -65,7 +66,12 @@ public:
     [[nodiscard]] std::shared_ptr<db::Database> database() const; // throws `closed`
     [[nodiscard]] const TableSpec& described() const noexcept { return described_; }
     [[nodiscard]] const runtime::Timeline& timeline() const noexcept { return timeline_; }
+    // The database's time, by which deadlines and the control tables go. Begin each operation with confirm_time().
     [[nodiscard]] Timestamp now() const { return clock_->now(); }
+    void confirm_time(
+        const Read& read = {}) const; // rarely sends a statement; see query::database_time()
+    // The time for leases and due times in the job table.
+    [[nodiscard]] Timestamp broker_time() const { return broker_clock_->now(); }
     // Increases within a process. It is about the time in nanoseconds since 1970.
     [[nodiscard]] std::int64_t next_serial() const;
 
@@ -76,7 +82,7 @@ public:
     void check_duration(std::string_view what, std::chrono::milliseconds duration) const;
     void check_value(std::string_view what, std::string_view value) const;
     void require_waiting();
-    void require_steps(); // also for deadlines, since a start is stored like a step
+    void require_steps(); // also for deadlines, which depend on the journal
     [[nodiscard]] bool supports_steps();
     // Throws `not_found` for an owner that names a job or a job group.
     [[noreturn]] void reject_unknown(std::string_view owner) const;
@@ -116,7 +122,7 @@ public:
     // which changes no row if another worker has stored its own first.
     [[nodiscard]] Effects store_record(const std::string& job, const Record& record);
     [[nodiscard]] claim::Effect remove_record(const std::string& job, const Record& record);
-    [[nodiscard]] claim::Effect start_record(
+    [[nodiscard]] claim::Effect lift_deadline(
         const std::string& job, const std::string& incarnation);
     // The statements that create a group, and that give it the state `done` or `cancelled`.
     [[nodiscard]] claim::Effect open_job_group(const std::string& name);
@@ -131,7 +137,7 @@ private:
     db::OwningProcess process_;
     const std::weak_ptr<db::Database> database_;
     const runtime::Timeline timeline_;
-    const std::shared_ptr<const Clock> clock_;
+    const std::shared_ptr<const Clock> clock_, broker_clock_;
     const std::weak_ptr<notify::Notifier> notifier_;
     const TableSpec described_;
     std::mutex mutex_;

@@ -224,14 +224,6 @@ private:
         return pulse.outcomes.succeeded_at > horizon(pulse);
     }
 
-    // Jobs in a dead-letter queue look due, but no worker is meant to run them.
-    [[nodiscard]] bool is_dead_letter(const std::string& queue) const {
-        return !queue.empty() && std::ranges::any_of(live().workers, [&](const WorkerInfo& one) {
-            return std::ranges::count(one.subscriptions, queue, &WorkerSubscription::dead_letter) >
-                   0;
-        }) && !QueuePulse(live(), queue).has_workers;
-    }
-
     // A high limit is reached only for a moment at a time. It then shows by the workers that it leaves free.
     void note_reached_limits() try {
         for (const auto& status : list_limits(exam_.database(), tables_->target().table)) {
@@ -269,7 +261,7 @@ private:
                  {},
                  "add the claim index if it is missing, and see \"rowq stats --exact\""});
         std::erase_if(oldest.by_queue, [&](const auto& one) {
-            return one.second.due_since > now() - max_age_ || is_dead_letter(one.first);
+            return one.second.due_since > now() - max_age_;
         });
         add_overdue_text_times(oldest.by_queue);
         return std::move(oldest.by_queue);

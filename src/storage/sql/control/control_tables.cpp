@@ -91,7 +91,7 @@ std::vector<Migration> ControlSql::migrations() const {
              "state integer NOT NULL", "value " + pick("bytea", "mediumblob", "blob"),
              "changed_us bigint NOT NULL", "keep_ms bigint NOT NULL", "check_us bigint NOT NULL",
              "ordinal bigint NOT NULL", "job_group" + key, "queue text", "kind text",
-             "dead_letter text", "PRIMARY KEY (scope, name, table_name)"},
+             "dead_letter text", "incarnation text", "PRIMARY KEY (scope, name, table_name)"},
             {{"job_group", "(job_group, state, ordinal)", "job_group IS NOT NULL"},
              {"check_us", "(table_name, check_us)", ""}}));
     add(waits_table,
@@ -100,6 +100,7 @@ std::vector<Migration> ControlSql::migrations() const {
             {table, "job_id" + key + " NOT NULL", "scope" + key + " NOT NULL",
              "relation integer NOT NULL", "ticket bigint NOT NULL", "ordinal bigint NOT NULL",
              "until_us bigint", "due_us bigint NOT NULL", "check_us bigint NOT NULL",
+             "job_incarnation text", "awaited_incarnation text",
              "PRIMARY KEY (job_id, scope, relation, table_name)"},
             {{"scope", "(scope)", ""},
              {"ticket", "(table_name, ticket)", "ticket > 0"},
@@ -110,6 +111,14 @@ std::vector<Migration> ControlSql::migrations() const {
              wakeups_table, {table, "due_us bigint NOT NULL", id,
                              "subjects " + pick("bytea", "blob", "blob") + " NOT NULL",
                              "PRIMARY KEY (table_name, due_us, id)"}),
+         create(
+             dead_letters_table, {table, "name" + key + " NOT NULL", "is_table integer NOT NULL",
+                                  "PRIMARY KEY (table_name, name, is_table)"}),
+         create(
+             death_hooks_table,
+             {table, "queue" + key + " NOT NULL", "kind" + key + " NOT NULL",
+              "hook_kind text NOT NULL", "hook_queue text NOT NULL", "copied_columns text NOT NULL",
+              "PRIMARY KEY (table_name, queue, kind)"}),
          fmt::format(
              "INSERT INTO {} (table_name, due_us, id, subjects) SELECT table_name, 1, ticket, {} FROM {}"
              " WHERE ticket > 0{}",
@@ -378,7 +387,8 @@ std::string ControlSql::delete_registration_if_dropped() const {
 
 std::vector<std::string> ControlSql::delete_workflows_if_dropped() const {
     std::vector<std::string> statements;
-    for (const auto table : {waits_table, promises_table, history_table})
+    for (const auto table :
+         {waits_table, promises_table, history_table, dead_letters_table, death_hooks_table})
         statements.push_back(fmt::format(
             "DELETE FROM {} WHERE table_name = {} AND NOT EXISTS ({})", qualified(table),
             job_table_key(), select_if_exists(relation_)));

@@ -24,6 +24,8 @@ inline constexpr std::string_view limits_table = "rowq_limits";
 inline constexpr std::string_view promises_table = "rowq_promises";
 inline constexpr std::string_view waits_table = "rowq_waits";
 inline constexpr std::string_view wakeups_table = "rowq_wakeups";
+inline constexpr std::string_view dead_letters_table = "rowq_dead_letters";
+inline constexpr std::string_view death_hooks_table = "rowq_death_hooks";
 
 // The maximum length of a queue's name in the control tables.
 inline constexpr std::size_t max_shared_queue_bytes = 255;
@@ -104,6 +106,7 @@ public:
         const char* postgres, const char* mysql, const char* sqlite) const;
     [[nodiscard]] std::string qualified(std::string_view table) const;
     [[nodiscard]] std::string job_table_key() const;
+    [[nodiscard]] bool is_mysql() const noexcept;
     [[nodiscard]] std::string epoch_milliseconds() const; // the database's time
     [[nodiscard]] std::string on_duplicate(const std::string& key, const std::string& update) const;
     // Selects a row if the table exists in the job table's schema.
@@ -113,7 +116,6 @@ private:
     [[nodiscard]] std::string postgres_schema_name() const; // an expression; see locate()
     [[nodiscard]] std::string mark_registrations() const;
     [[nodiscard]] std::string select_unlisted_tables() const;
-    [[nodiscard]] bool is_mysql() const noexcept;
     [[nodiscard]] std::string text_or_null(std::string_view text) const;
     [[nodiscard]] std::string create(
         std::string_view table, const std::vector<std::string>& columns) const;

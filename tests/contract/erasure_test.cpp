@@ -131,7 +131,7 @@ TEST_P(Erasing, spares_another_job_that_has_had_the_id) {
     run_until_records(2);
     const auto places = places_of(bob);
     EXPECT_EQ(admin->erase({.search = ada}).erased, Ids{id});
-    EXPECT_FALSE(places_of(ada).contains("rowq_history"));
+    EXPECT_EQ(places_of(ada), nowhere);
     EXPECT_EQ(places_of(bob), places);
 }
 

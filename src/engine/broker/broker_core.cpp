@@ -224,8 +224,9 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     config.table.match_columns(catalog);
     auto& recorder = recorders_[config.table.name()];
     if (!recorder)
-        recorder =
-            std::make_shared<history::Recorder>(*database_, database_clock_, config.table, catalog);
+        recorder = std::make_shared<history::Recorder>(
+            *database_, query::estimated_clock(*database_), config.table, catalog);
+    recorder->confirm_time();
     config.recorder = recorder;
     component_->record_in(config.table, recorder);
     TableSpec declared = config.table;

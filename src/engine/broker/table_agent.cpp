@@ -463,6 +463,7 @@ void TableAgent::write_lease(Time now) {
 
 TableAgent::Time TableAgent::keep_history(Time now) {
     if (!has_control_tables()) return runtime::never;
+    recorder_.confirm_time();
     recorder_.flush(250ms);
     if (recorder_.dropped() > 0)
         warn_once(

@@ -5,6 +5,7 @@
 #include "foundation/base/value_conversions.hpp"
 #include "foundation/base/worker_name.hpp"
 #include "foundation/runtime/timeline.hpp"
+#include "storage/query/server_clock.hpp"
 
 namespace rowq::detail::history {
 
@@ -170,6 +171,7 @@ std::shared_ptr<Record> Recorder::begin(
 // If the clock was set back by more than a second, the records follow it.
 void Recorder::finish(Record& record, RunOutcome outcome) {
     const auto now = clock_->now();
+    needs_time_ = true;
     record.run.outcome = outcome;
     record.run.log = record.log.text();
     const std::lock_guard lock(mutex_);
@@ -211,6 +213,12 @@ Records Recorder::records_of(
         finish(*records.emplace_back(record), *outcome);
     }
     return records;
+}
+
+void Recorder::confirm_time() try {
+    if (needs_time_.exchange(false)) query::database_time(database_);
+} catch (const Error&) { // the next record asks again
+    return;
 }
 
 void Recorder::write_later(RunRecord run) {

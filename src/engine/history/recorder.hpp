@@ -86,6 +86,9 @@ public:
         db::Transaction& in, const sql::TableSql& t, lifecycle::Event event,
         std::span<const Id> ids, const query::Inputs& inputs);
 
+    // Keeps query::estimated_clock() right. It rarely sends a statement, and never while no job ends. Ignores errors.
+    void confirm_time();
+
     // Adds a finished record to the backlog. It replaces an earlier version of itself.
     void write_later(RunRecord run);
     // Writes the backlog, for up to about `time`. Call it from one thread.
@@ -105,6 +108,7 @@ private:
     const std::int64_t writer_;
     const std::string worker_;
     std::atomic<bool> may_have_records_ = false;
+    std::atomic<bool> needs_time_ = true;
     std::atomic<bool> is_writable_ = true;
     std::atomic<std::size_t> dropped_ = 0;
 

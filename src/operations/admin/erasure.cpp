@@ -22,6 +22,11 @@ struct JobToErase {
     Id id;
     std::string incarnation;
     bool is_newest = true; // no later job is known to have had its id
+
+    // What is stored under its id without an incarnation belongs to the newest job.
+    [[nodiscard]] bool owns(const std::string& stored) const {
+        return stored.empty() ? is_newest : history::may_be_same_job(stored, incarnation);
+    }
 };
 
 // Plans the statements that erase traces. Its functions read through `run`.
@@ -100,13 +105,13 @@ private:
                 changes.push_back(store_.bound(sql::remove_promise(w, record)));
         }
         for (const auto& result : owned_by(sql::owner::job, true)) {
-            if (job.is_newest) add_result(result, changes);
+            if (job.owns(result.incarnation)) add_result(result, changes);
         }
-        if (!job.is_newest) return;
         for (auto& wait : sql::WorkflowSql::read_waits(
                  run(query::bind(sql::waits_of(w, {&key, 1}, false), {})))) {
             wait.check_at = Timestamp::max();
-            changes.push_back(store_.bound(sql::remove_wait(w, wait)));
+            if (job.owns(wait.job_incarnation))
+                changes.push_back(store_.bound(sql::remove_wait(w, wait)));
         }
     }
 

@@ -152,10 +152,20 @@ bool has_code(const Reason& reason, std::initializer_list<std::string_view> code
     return std::ranges::count(codes, reason.code) > 0;
 }
 
-// True for the waits that end by themselves as long as the queue finishes jobs.
+bool is_limit(const Reason& reason) {
+    return has_code(reason, {"concurrency_limited", "rate_limited"});
+}
+
+// True if the job only waits for its turn in the queue.
 bool is_wait_in_line(const Reason& reason) {
-    return has_code(
-        reason, {"backlog", "workers_busy", "jobs_ahead", "concurrency_limited", "rate_limited"});
+    return is_limit(reason) ||
+           has_code(reason, {"backlog", "workers_busy", "jobs_ahead", "starved"});
+}
+
+// True if the job is known to be held up by something other than jobs before it.
+bool is_obstacle(const Reason& reason) {
+    return !is_wait_in_line(reason) && !reason.blocking_job &&
+           !has_code(reason, {"worker_filter", "row_security", "ready", "unknown"});
 }
 
 std::optional<Timestamp> time_in(const Reason& reason, std::string_view name) {
@@ -293,16 +303,20 @@ private:
         const auto found = explain_present(exam_.source(), job.id, exam_.options());
         Reason first = found.reasons.front();
         const bool is_due = found.job && sql::base_state(found.job->state) == JobState::due;
-        if (is_due ? has_moved && has_code(first, {"running", "row_locked", "ready", "unknown"})
-                   : first.code != "invalid_time")
+        const bool has_started = !is_due && first.code != "invalid_time";
+        const bool is_starting =
+            has_moved && has_code(first, {"running", "row_locked", "ready", "unknown"});
+        if (has_started || is_starting)
             return {
                 "backlog", "The queue moves, but its jobs wait long.",
                 "Add workers, or raise --max-due-age."};
         // A job that waits its turn may also face an obstacle that will still be there afterwards.
-        const auto obstacle = std::ranges::find_if_not(found.reasons, is_wait_in_line);
-        if (obstacle != found.reasons.end() &&
-            !has_code(*obstacle, {"worker_filter", "row_security", "ready"}))
-            return *obstacle;
+        for (const auto& reason : found.reasons) {
+            if (is_obstacle(reason)) return reason;
+        }
+        for (const auto& reason : found.reasons) {
+            if (is_limit(reason)) return reason;
+        }
         if (first.code == "ready") {
             first.code = "unknown";
             first.fix = "check that the queue's workers are running, and read their logs";
@@ -317,9 +331,9 @@ private:
             (cause.code == "running" && !live().available))
             return std::nullopt;
         if (!job.due_since && (is_wait_in_line(cause) || cause.blocking_job)) return std::nullopt;
-        const bool is_limited = has_code(cause, {"rate_limited", "concurrency_limited"}) ||
-                                (limited_queues_.contains(job.queue) &&
-                                 (is_wait_in_line(cause) || cause.code == "unknown"));
+        const bool is_limited =
+            is_limit(cause) || (limited_queues_.contains(job.queue) &&
+                                (is_wait_in_line(cause) || cause.code == "unknown"));
         // check_waits() tells whether the wait of the job before it can end.
         const bool is_intended = is_limited || live().pause_of(job.queue) != nullptr ||
                                  job.deferred || cause.code == "batch_wait" ||

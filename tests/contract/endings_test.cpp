@@ -340,4 +340,88 @@ TEST_P(WrongHostClock, is_corrected_by_a_push_and_by_the_poll) {
         "code");
 }
 
+class ResultsOfReusedIds : public Endings {
+protected:
+    void reuse(const Id& id, Text payload) {
+        push(
+            payload,
+            {.columns = {{"id", std::get<std::int64_t>(id)}, {"created_at", Clock().now() + 1h}}});
+    }
+    // A saga awaits a child, after the signal "go".
+    void work_on_sagas() {
+        work([&](Text job, const Delivery& delivery) -> std::string {
+            if (!job.starts_with("saga")) return job;
+            const Workflow flow(delivery);
+            flow.step("push", [&] { push("child of " + job, {.columns = {{"id", 50}}}); });
+            flow.wait_for_signal("go");
+            try {
+                return flow.wait_for_jobs({50}).at(0).value.value();
+            } catch (const Error& error) {
+                return error.text();
+            }
+        });
+    }
+};
+ROWQ_CASES(ResultsOfReusedIds, cross_section());
+
+TEST_P(ResultsOfReusedIds, do_not_reach_the_dependents_of_the_earlier_job) {
+    const auto parent = push("ann"), early = push("early", {.delay = 1h, .after = {parent}});
+    work_on_graphs();
+    ASSERT_EQ(value_of(parent), "ann");
+    ASSERT_TRUE(becomes(early, JobState::scheduled));
+    const auto late = push("late", {.delay = 1h, .after = {parent}});
+    reuse(parent, "bob");
+    EXPECT_EQ(value_of(parent), "bob") << "a bare id means the newest job";
+    EXPECT_EQ(value_of(push("new", {.after = {parent}})), "new(bob)");
+    for (const auto& id : {early, late}) {
+        ASSERT_TRUE(eventually([&] { return admin().retry_now({.ids = {id}}) == 1; }));
+        EXPECT_EQ(value_of(id), "dead: its parent job 1 is no longer known");
+    }
+}
+
+TEST_P(ResultsOfReusedIds, do_not_reach_the_job_that_has_pushed_the_earlier_one) {
+    work_on_sagas();
+    const auto saga = push("saga");
+    ASSERT_TRUE(becomes(saga, JobState::waiting));
+    ASSERT_EQ(value_of(50), "child of saga");
+    reuse(50, "bob");
+    ASSERT_EQ(value_of(50), "bob");
+    client->send_signal(saga, "go");
+    EXPECT_NE(value_of(saga).find("a later job has its id"), std::string::npos) << value_of(saga);
+
+    reuse(saga, "saga 2");
+    client->send_signal(saga, "go");
+    EXPECT_EQ(value_of(saga), "child of saga 2") << "it inherits no wait";
+}
+
+TEST_P(ResultsOfReusedIds, are_not_those_of_a_job_that_was_imported_without_its_own) {
+    const auto id = push("ann");
+    work_on_graphs();
+    ASSERT_EQ(value_of(id), "ann");
+    push("bob", {.delay = 1h});
+    session().run("UPDATE jobs SET id = 1");
+    expect_error(ErrorCode::not_found, "no result", [&] { return client->result(id); });
+}
+
+using SequenceAdvice = Endings;
+ROWQ_CASES(SequenceAdvice, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(SequenceAdvice, passes_the_ids_of_finished_jobs) {
+    push("queued", {.delay = 1h});
+    push("has a result");
+    publisher->push("has only a record");
+    work_on_graphs();
+    ASSERT_TRUE(eventually([&] { return rows("rowq_history") == 2; }));
+    for (const int next : {4, 3}) {
+        session().run("SELECT setval('jobs_id_seq', 1)");
+        for (const auto& finding : admin().doctor().findings) {
+            if (finding.code == "sequence_behind") session().run(finding.fix);
+        }
+        EXPECT_EQ(session().number("SELECT nextval('jobs_id_seq')"), next);
+        session().run("DELETE FROM rowq_history");
+    }
+}
+
 }} // namespace rowq::test

@@ -1,5 +1,6 @@
 // A failed push leaves nothing in the database, so a table that rejects every job looks idle. A trial
 // insert would use up an id and fire triggers, so these checks read the catalog instead.
+#include "engine/control/schema.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "storage/sql/schema/column_types.hpp"
@@ -57,7 +58,12 @@ void check_ids(Examination& exam) {
             add_missing_push_grant(exam, "GRANT USAGE ON SEQUENCE " + sequence);
     }
     const auto grant = sequence.empty() ? "" : sql::grant_reading(sequence);
-    for (const auto& probe : exam.queries().id_probes(t, sequence))
+    control::Schema schema(exam.database(), t.table.name());
+    const bool reads_finished_jobs =
+        schema.locate(sql::promises_table) == control::TableAccess::readable &&
+        schema.locate(sql::history_table) == control::TableAccess::readable;
+    const auto* control_sql = reads_finished_jobs ? &schema.statements() : nullptr;
+    for (const auto& probe : exam.queries().id_probes(t, sequence, control_sql))
         exam.run(
             probe.problem.check, [&] { exam.add(probe); }, grant);
 }

@@ -248,6 +248,10 @@ PushResult push_again(Broker& broker, const AnyTable& table, const RunRecord& ru
     if (!described.has(Role::payload))
         detail::admin::reject_history_call(
             described, "the table has no payload column: insert the job again with SQL");
+    if (run.outcome == RunOutcome::deleted)
+        detail::admin::reject_history_call(
+            described,
+            "the job was deleted, and a deletion keeps no payload: push a new job instead");
     if (run.payload_truncated)
         detail::admin::reject_history_call(
             described,

@@ -49,6 +49,13 @@ def test_a_finished_job_is_found_and_pushed_again(app):
     with pytest.raises(rowq.NotFoundError):
         app.job(99).push_again()
 
+    app.history.set(payload_bytes=3, max_bytes=50_000)
+    assert app.history.settings().max_bytes == 50_000
+    email.push("bob")
+    drain(app)
+    with pytest.warns(UserWarning, match="were cut"):
+        assert len(runs(search="BOB")) == 2
+
 
 def test_concurrent_tasks_each_get_their_own_records_after_the_filters(app, capsys):
     def scrub(record):

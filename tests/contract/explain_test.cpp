@@ -455,7 +455,7 @@ TEST_P(ExplainOnPostgres, names_undecodable_jobs) {
     EXPECT_PRED2(
         explanation_mentions, await_reasons(2, "dead undecodable").fix, "--dead-letter failed");
     await_reasons(1, "undecodable");
-    workers.reset(); // the job's history still shows that it is a dead letter
+    workers.reset(); // the dead letter stays known
     EXPECT_EQ(reason_codes(explain(2)), "dead undecodable");
 }
 

@@ -818,7 +818,7 @@ TEST_P(WorkflowRowSecurity, a_forbidden_dead_letter_table_is_not_taken_for_an_em
     session().run(
         "CREATE TABLE letters AS SELECT * FROM jobs; DELETE FROM jobs WHERE id = 1; DELETE FROM rowq_promises WHERE scope = 'job:1'");
     auto direct = store();
-    direct.write({detail::workflow::register_dead_letter_table(direct, "letters")});
+    session().run("INSERT INTO rowq_dead_letters VALUES ('jobs', 'letters', 1)");
     prune();
     EXPECT_EQ(promises("signal:%"), 1);
 }
@@ -827,7 +827,7 @@ TEST_P(WorkflowLocks, retention_does_not_miss_a_dead_letter_that_moves_back) {
     client->send_signal(publisher->push("x"), "s");
     create_standard_table(*console, {.name = "letters"});
     auto direct = store();
-    direct.write({detail::workflow::register_dead_letter_table(direct, "letters")});
+    session().run("INSERT INTO rowq_dead_letters VALUES ('jobs', 'letters', 1)");
     const auto transfer = [&](Text from, Text to) {
         const auto columns = "id, queue, payload, created_at";
         session().run(fmt::format(

@@ -284,7 +284,8 @@ std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(
     const sql::JobView view{{dialect, table, catalog}};
     const sql::JobView moved{
         {dialect, has_groups ? table : dead_letters, catalog},
-        has_groups ? described.dead_letter : "",
+        has_groups && !described.dead_letter.empty() ? std::set{described.dead_letter}
+                                                     : std::set<std::string>(),
         !has_groups};
     add("redrive", sql::redrive_statements(moved, {}, view.t, true));
     if (table.has(detail::Role::processed_at))

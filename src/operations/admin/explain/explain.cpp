@@ -577,7 +577,7 @@ void FactGatherer::read_row(const JobTables& tables) {
         fetch_unless_locked(target.database, sql::select_claim_columns(view.t), {.id = facts_.id});
     if (row.rows() == 0) {
         for (const auto& other : tables.dead_letter_tables()) {
-            if (facts_.job && !read_job_infos(tables, other, {.ids = {facts_.job->id}}, 0).empty())
+            if (facts_.job && !read_job_infos(tables, other, {.ids = {facts_.id}}, 0).empty())
                 facts_.dead_letter = other.t.table.name();
         }
         if (facts_.dead_letter.empty()) facts_.job.reset(); // it may just have finished

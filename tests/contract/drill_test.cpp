@@ -381,7 +381,8 @@ TEST_P(Drill, a_moving_backlog_hides_a_kind_without_a_handler) {
     Kinds kinds;
     kinds.add("mail", [](const std::string&) { std::this_thread::sleep_for(100ms); });
     work_with(kinds);
-    expect_stall(7, "unknown_kind");
+    expect_reason(7, "unknown_kind");
+    expect_finding("jobs_overdue", "[queue=q]");
 }
 
 TEST_P(DrillOnPostgres, a_dead_process_has_left_long_leases) {

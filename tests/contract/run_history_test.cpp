@@ -414,17 +414,21 @@ TEST_P(RunHistoryOfLeases, is_bounded_by_age_and_by_size_at_the_cost_of_the_larg
 }
 
 TEST_P(RunHistoryOfLeases, is_dated_and_pruned_by_the_clock_of_the_database) {
-    struct NineDaysAhead : Clock {
-        [[nodiscard]] Timestamp now() const override { return Clock::now() + 9 * 24h; }
+    struct SetAhead : Clock {
+        [[nodiscard]] Timestamp now() const override { return Clock::now() + days.load() * 24h; }
+        std::atomic<int> days = 0;
     };
+    const auto clock = std::make_shared<SetAhead>();
     add_records(10);
-    session().run("UPDATE rowq_history SET ended_us = 1 WHERE job_id = '10'");
-    push("x", {.kind = "new"});
-    Broker worker(database().url(), options().clock(std::make_shared<NineDaysAhead>()));
+    Broker worker(database().url(), options().clock(clock));
     worker.subscribe(*table, "q", [](const std::string&) {});
     worker.start();
-    ASSERT_TRUE(
-        eventually([&] { return outcomes({10}).empty() && !outcomes({.kind = "new"}).empty(); }));
+    clock->days = 9;
+    push("x", {.kind = "new"});
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    session().run("UPDATE rowq_history SET ended_us = 1 WHERE job_id = '10'");
+    ASSERT_TRUE(eventually(
+        3 * soon, [&] { return rows_of("rowq_history WHERE job_id = '10'") == 0; }, 100ms));
     EXPECT_EQ(rows_of("rowq_history"), 10);
     EXPECT_LT(newest().ended_at, admin->info().now + 1h);
 }

@@ -555,6 +555,7 @@ TEST_P(DrillOnPostgres, row_level_security_hides_a_job) {
     const Admin as_worker(*workers, table);
     EXPECT_NE(as_worker.explain(7).reasons[0].message.find("row-level"), std::string::npos);
     EXPECT_TRUE(warnings_of(as_worker, {}).starts_with("row_security"));
+    EXPECT_THROW(as_worker.erase({.ids = {7}}), Error);
     sql("CREATE POLICY workers ON jobs TO " + user + " USING (true)");
     ASSERT_TRUE(eventually([&] { return count() == 0; }));
     EXPECT_EQ(warnings_of(as_worker, {}), "");

@@ -159,6 +159,8 @@ TEST_P(ErasingBesideWorkers, skips_a_running_job_and_keeps_its_steps) {
     EXPECT_EQ(report.erased, Ids());
     EXPECT_EQ(report.skipped.size(), 1U);
     EXPECT_EQ(places_of(ada), places);
+    EXPECT_TRUE(
+        eventually([&] { return !admin->erase({.ids = {id}, .dry_run = true}).skipped.empty(); }));
 
     gate.open();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));

@@ -152,7 +152,11 @@ public:
 
     // The rows come first, so that a job which finishes meanwhile is found in the history.
     EraseReport run() && {
-        for (const auto& view : tables_.views()) erase_rows(view);
+        for (const auto& view : tables_.views()) {
+            erase_rows(view);
+            // An id names one job. A dead-letter table or the history may have an earlier one under it.
+            std::erase_if(query_.ids, [&](const Id& id) { return found_rows_.contains(id); });
+        }
         if (traces_) erase_past_jobs();
         report_.erased.assign(erased_.begin(), erased_.end());
         for (const auto& [id, reason] : skipped_) report_.skipped.push_back({id, reason});
@@ -242,7 +246,6 @@ private:
     void erase_past_jobs() {
         std::set<std::pair<Id, std::string>> found(found_rows_.begin(), found_rows_.end());
         for (const auto& id : query_.ids) {
-            if (found_rows_.contains(id)) continue;
             const auto runs = read_history(target_, {.filter = {.job = id}, .limit = 1}).runs;
             found.emplace(id, runs.empty() ? "" : runs.front().incarnation);
         }

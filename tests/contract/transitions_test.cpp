@@ -40,7 +40,8 @@ struct Expected {
     [[nodiscard]] bool keeps_result() const { return shape >= Shape::parent; }
 
     [[nodiscard]] bool changes(Event event) const {
-        return lifecycle::allows(state, event) && !(event == Event::expire && has_started);
+        if (event == Event::expire && (is_deadline_lifted || state == State::running)) return false;
+        return lifecycle::allows(state, event);
     }
 
     // Whether anybody can even attempt the event.
@@ -62,7 +63,8 @@ struct Expected {
         if (!changes(event)) return;
         const bool had_ended = lifecycle::has_ended(state);
         state = lifecycle::find(state, event)->to.value_or(state);
-        has_started |= event == Event::claim || event == Event::redrive || event == Event::absorb;
+        is_deadline_lifted |=
+            event == Event::wait || event == Event::redrive || event == Event::absorb;
         // This test releases a job by dropping its delivery, which uses an attempt.
         has_failed =
             event != Event::redrive && (has_failed || event == Event::retry ||
@@ -86,7 +88,7 @@ struct Expected {
     ResultState result = ResultState::pending;
     bool key_is_taken = shape == Shape::deferred, is_ignored_by_pushes = false;
     bool has_wait = shape == Shape::dependent, awaits_parent = has_wait, parent_has_failed = false;
-    bool has_started = false, has_failed = false, has_successor = false;
+    bool is_deadline_lifted = false, has_failed = false, has_successor = false;
 };
 
 struct Path {

@@ -817,7 +817,6 @@ TEST_P(WorkflowRowSecurity, a_forbidden_dead_letter_table_is_not_taken_for_an_em
     drop_privileges();
     session().run(
         "CREATE TABLE letters AS SELECT * FROM jobs; DELETE FROM jobs WHERE id = 1; DELETE FROM rowq_promises WHERE scope = 'job:1'");
-    auto direct = store();
     session().run("INSERT INTO rowq_dead_letters VALUES ('jobs', 'letters', 1)");
     prune();
     EXPECT_EQ(promises("signal:%"), 1);
@@ -826,7 +825,6 @@ TEST_P(WorkflowRowSecurity, a_forbidden_dead_letter_table_is_not_taken_for_an_em
 TEST_P(WorkflowLocks, retention_does_not_miss_a_dead_letter_that_moves_back) {
     client->send_signal(publisher->push("x"), "s");
     create_standard_table(*console, {.name = "letters"});
-    auto direct = store();
     session().run("INSERT INTO rowq_dead_letters VALUES ('jobs', 'letters', 1)");
     const auto transfer = [&](Text from, Text to) {
         const auto columns = "id, queue, payload, created_at";

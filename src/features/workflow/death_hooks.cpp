@@ -145,11 +145,12 @@ claim::Effect push_death_hook(
     headers = join_json_object(members);
     query::NewRow row{.attempt = table.first_attempt(), .status = table.value(Status::pending)};
     row.headers = headers;
+    Value dead_job = parameter(death.id); // an insert takes Parameter::id from its row
+    row.values = {&dead_job, 1};
     const auto now = store.broker_time();
     return store.bound(
         sql::insert_death_hook(store.statements(), hook),
         {.queue = hook.queue.empty() ? death.queue : hook.queue,
-         .id = death.id,
          .due_at = table.time(Role::due_at).round_due_time(now, now),
          .row = &row});
 }

@@ -504,6 +504,7 @@ TEST_P(DoctorOnPostgres, drops_the_leftover_of_a_rebuild) {
 
 TEST_P(DoctorOnPostgres, finds_locked_rows_in_a_table_that_is_ordered_by_key) {
     insert_range(session(), 1, 200);
+    order_by_account(database());
     session().run("CREATE INDEX ON jobs (queue, account, id)");
     const auto locker = database().connect();
     locker->run("BEGIN; SELECT FROM jobs FOR UPDATE");

@@ -54,7 +54,7 @@ def test_a_finished_job_is_found_and_pushed_again(app):
     email.push("bob")
     drain(app)
     with pytest.warns(UserWarning, match="were cut"):
-        assert len(runs(search="BOB")) == 2
+        assert len(runs(search="TO BOB")) == 2
 
 
 def test_concurrent_tasks_each_get_their_own_records_after_the_filters(app, capsys):

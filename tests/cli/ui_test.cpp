@@ -187,7 +187,8 @@ TEST_P(Ui, every_operation_works_as_documented) {
     EXPECT_EQ(post("/job/redrive-from-step", job + R"(, "step": "a[2]"})").at("count"), 1);
     EXPECT_EQ(post("/job/cancel-with-children", job + "}").at("cancelled"), 1);
     EXPECT_EQ(get("/job/runs?id=3").at("state"), "deleted");
-    EXPECT_EQ(post("/job/push-again", R"({"id": "3"})").at("outcome"), "inserted");
+    EXPECT_EQ(post("/job/push-again", R"({"id": "3"})", 400).at("code"), "invalid_request");
+    EXPECT_EQ(post("/job/push-again", R"({"id": "5"})").at("outcome"), "inserted");
     EXPECT_EQ(succeeded.size(), document.at("paths").size());
 
     ui->signal(SIGTERM);

@@ -82,7 +82,8 @@ export function render({ job, explanation, workflow, past, settings }, { query, 
     const group = groupCard(workflow, removeFromGroupButton(info, query.get('id'), workflow));
     const cancelAll = cancelWithChildrenButton(info, query.get('id'), workflow);
     const record = past.runs.find((run) => 'payload' in run) ?? past.runs[0];
-    const pushAgain = record && (!job || job.state === 'done') && pushAgainButton(info, record.job);
+    const isRepeatable = job ? job.state === 'done' : past.runs[0]?.outcome !== 'deleted';
+    const pushAgain = record && isRepeatable && pushAgainButton(info, record.job);
     if (!job && (record || workflow.result)) {
         const state = workflow.result?.state ?? past.state;
         const former = { ...record, id: query.get('id') };

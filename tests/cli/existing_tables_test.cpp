@@ -94,7 +94,7 @@ protected:
         succeed(worker + " --drain --exec 'echo again >> runs'");
         EXPECT_EQ(runs("again"), 0);
         EXPECT_EQ(rows(t.dead_rows), 1);
-        EXPECT_EQ(total("dead"), t.dead_letter.empty() ? 1 : 0);
+        EXPECT_EQ(total("dead"), 1);
 
         succeed("redrive " + t.redrive_options);
         EXPECT_EQ(rows("tasks WHERE " + t.is_new), 1);

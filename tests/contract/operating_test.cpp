@@ -957,6 +957,7 @@ TEST_P(DeadLetterNames, must_differ_from_the_queue_as_its_column_compares_them) 
         };
         EXPECT_EQ(start(column.same).code(), ErrorCode::invalid_config) << column.type;
         EXPECT_EQ(start(column.other).text(), "accepted") << column.type;
+        session().run("DELETE FROM rowq_dead_letters"); // the two queues now swap their roles
         const Admin operator_of(console(), tasks, {"cafe"});
         EXPECT_TRUE(error_of([&] { operator_of.redrive({}, {}, column.same); })) << column.type;
         EXPECT_EQ(operator_of.redrive({}, {}, column.other), 0) << column.type;

@@ -46,9 +46,10 @@ public:
                 const bool digits =
                     !field.empty() && field.find_first_not_of("0123456789") == field.npos;
                 values.push_back(
-                    digits         ? Value(std::int64_t{std::stoll(field)})
-                    : field == "t" ? Value(true)
-                                   : Value(field));
+                    digits            ? Value(std::int64_t{std::stoll(field)})
+                    : field == "t"    ? Value(true)
+                    : field == "NULL" ? Value()
+                                      : Value(field));
             }
         }
         return result;

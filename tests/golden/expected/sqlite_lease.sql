@@ -516,27 +516,27 @@ SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT 
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2), (?3, ?2) RETURNING "id";
 
 -- redrive: find: ?1 constant, ?2 now, ?3 limit
-SELECT "id" FROM "jobs" WHERE ((false OR "queue" = ?1 AND ("processed_at" IS NULL AND
+SELECT "id" FROM "jobs" WHERE ((false OR "queue" IN (?1) AND ("processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= ?2) AND "retry_after" > ?2 OR "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND ("retry_after" IS NULL OR
     "retry_after" <= ?2)))) ORDER BY "id" LIMIT ?3;
 
 -- redrive: find after a row: ?1 cursor id, ?2 constant, ?3 now, ?4 limit
-SELECT "id" FROM "jobs" WHERE "id" > ?1 AND ((false OR "queue" = ?2 AND ("processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?3) AND "retry_after" > ?3 OR "processed_at" IS
+SELECT "id" FROM "jobs" WHERE "id" > ?1 AND ((false OR "queue" IN (?2) AND ("processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND "retry_after" > ?3 OR "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND ("retry_after" IS NULL OR
     "retry_after" <= ?3)))) ORDER BY "id" LIMIT ?4;
 
 -- redrive: lock: ?1 ids, ?2 constant, ?3 now
 SELECT "id", NULL FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND (((false OR
-    "queue" = ?2 AND ("processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3)
+    "queue" IN (?2) AND ("processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3)
     AND "retry_after" > ?3 OR "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
     <= ?3) AND ("retry_after" IS NULL OR "retry_after" <= ?3))))) IS TRUE;
 
 -- redrive: change: ?1 constant, ?2 constant, ?3 constant, ?4 now, ?5 ids, ?6 constant
 UPDATE "jobs" SET "retry_after" = CASE WHEN ("retry_after" BETWEEN ?1 AND ?2) THEN COALESCE(?3,
     "retry_after") ELSE ?4 END, "attempt" = 1, "processed_at" = NULL, "locked_until" = NULL WHERE
-    "id" IN (SELECT value FROM json_each(?5)) AND (((false OR "queue" = ?6 AND ("processed_at" IS
+    "id" IN (SELECT value FROM json_each(?5)) AND (((false OR "queue" IN (?6) AND ("processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND "retry_after" > ?4 OR
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND ("retry_after"
     IS NULL OR "retry_after" <= ?4))))) IS TRUE;
@@ -544,7 +544,7 @@ UPDATE "jobs" SET "retry_after" = CASE WHEN ("retry_after" BETWEEN ?1 AND ?2) TH
 -- redrive: move: ?1 destination, ?2 constant, ?3 constant, ?4 constant, ?5 now, ?6 ids, ?7 constant
 UPDATE "jobs" SET "queue" = ?1, "retry_after" = CASE WHEN ("retry_after" BETWEEN ?2 AND ?3) THEN
     COALESCE(?4, "retry_after") ELSE ?5 END, "attempt" = 1, "processed_at" = NULL, "locked_until" =
-    NULL WHERE "id" IN (SELECT value FROM json_each(?6)) AND (((false OR "queue" = ?7 AND
+    NULL WHERE "id" IN (SELECT value FROM json_each(?6)) AND (((false OR "queue" IN (?7) AND
     ("processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND "retry_after" >
     ?5 OR "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND
     ("retry_after" IS NULL OR "retry_after" <= ?5))))) IS TRUE;

@@ -121,7 +121,8 @@ TEST_P(RoundTrips, are_shared_by_a_hundred_idle_subscriptions) {
     const auto since = std::chrono::steady_clock::now();
     const int trips = between.round_trips(), statements = between.statements();
     const int looks = clock->looks;
-    ASSERT_TRUE(eventually([&] { return clock->looks >= looks + 10; }));
+    // This ends before the pool closes its spare connections after 10 s, which would count as round trips.
+    ASSERT_TRUE(eventually([&] { return clock->looks >= looks + 5; }));
     const std::chrono::duration<double> seconds = std::chrono::steady_clock::now() - since;
     EXPECT_LE(between.statements() - statements, 4 + 4.4 * seconds.count())
         << "a poll, its lock timeout, the listener's heartbeat, and a read-only probe every 3 s";

@@ -36,7 +36,7 @@ NAMES = {
     },
     "kind": {
         "c++ toml": "aliases " + " ".join(declared("Kinds")),
-        "c++": "middleware",
+        "c++": "middleware on_death",
         "toml": """ca_file cwd env exec headers name post retry_statuses secret_env secret_file
             success_statuses with_parents""",
     },

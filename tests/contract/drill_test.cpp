@@ -381,7 +381,8 @@ TEST_P(Drill, a_moving_backlog_hides_a_kind_without_a_handler) {
     Kinds kinds;
     kinds.add("mail", [](const std::string&) { std::this_thread::sleep_for(100ms); });
     work_with(kinds);
-    expect_stall(7, "unknown_kind");
+    expect_reason(7, "unknown_kind");
+    expect_finding("jobs_overdue", "[queue=q]");
 }
 
 TEST_P(DrillOnPostgres, a_dead_process_has_left_long_leases) {
@@ -553,6 +554,7 @@ TEST_P(DrillOnPostgres, row_level_security_hides_a_job) {
     const Admin as_worker(*workers, table);
     EXPECT_NE(as_worker.explain(7).reasons[0].message.find("row-level"), std::string::npos);
     EXPECT_TRUE(warnings_of(as_worker, {}).starts_with("row_security"));
+    EXPECT_THROW(as_worker.erase({.ids = {7}}), Error);
     sql("CREATE POLICY workers ON jobs TO " + user + " USING (true)");
     ASSERT_TRUE(eventually([&] { return count() == 0; }));
     EXPECT_EQ(warnings_of(as_worker, {}), "");

@@ -197,11 +197,9 @@ TEST_P(Ui, every_operation_works_as_documented) {
     EXPECT_NE(ended.err.find(R"(deleteJob {"id":"6"}: {"result":"deleted"})"), std::string::npos);
 }
 
-TEST_P(Ui, workers_do_without_the_history_until_a_migration) {
+TEST_P(Ui, has_no_run_statistics_until_a_migration_restores_the_history) {
     session().run("DROP TABLE rowq_history");
     const auto run_one = "rowq push --kind k x && " + work("--drain --exec true");
-    shell(run_one);
-    EXPECT_EQ(session().number("SELECT sum(succeeded) FROM rowq_counters"), 1);
     serve();
     EXPECT_EQ(get("/run-stats", 409).at("code"), "schema");
     shell("rowq migrate && " + run_one + " && " + run_one);

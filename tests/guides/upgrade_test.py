@@ -38,7 +38,7 @@ class Upgrade:
 
     def assert_nothing_is_lost(self):
         def by(key, value, *command):
-            return {one[key]: one.get(value, False) for one in self.rowq_json("owner", *command)}
+            return {one.get(key): one.get(value, False) for one in self.rowq_json("owner", *command)}
 
         self.assertEqual(by("queue", "declared", "limit"), {"declared": True, "overridden": False})
         self.assertEqual(by("name", "declared", "schedule", "ls"), {"declared": True, "added": False})

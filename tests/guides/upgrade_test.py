@@ -55,7 +55,7 @@ class Upgrade:
         results = self.rowq("owner", "result", "--timeout", "60s", "--raw", *"1 2 4 5 6 7 8 9 10 11".split()).stdout
         self.assertEqual(results.split(), "done paid late redriven scheduled dependent retried crashed deferred due".split())
         self.wait_for(lambda: self.rowq("owner", "result", "3", check=False).stdout == "revived\n")
-        self.assertEqual(self.rowq("owner", "push", "x", "--unique-key", "w", "--unique-window", "1h").stdout, "11\n")
+        self.assertEqual(self.rowq("owner", "push", "x", "--unique-key", "w", "--unique-window", "1h").stdout, "11 duplicate\n")
 
     def wait_for(self, condition):
         deadline = time.monotonic() + support.TIMEOUT

@@ -56,6 +56,7 @@ TEST_P(DatabaseOfVersion011, gets_the_baseline_and_keeps_its_jobs) {
 }
 
 TEST_P(DatabaseOfVersion011, a_dead_job_repeats_its_steps_only_if_an_operator_asks) {
+    session().run("DELETE FROM rowq_jobs WHERE id > 5"); // draining would wait for their retries
     const auto drain = work(R"sh(--drain --max-attempts 1 --exec 'eval "$(cat)"')sh");
     const auto first = run("rowq migrate && touch fixed && rowq redrive 2 && " + drain);
     EXPECT_EQ(first.out.find("paid"), std::string::npos);

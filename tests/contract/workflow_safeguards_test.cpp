@@ -149,8 +149,9 @@ protected:
     }
     void schedule_sweep(std::chrono::seconds delay) {
         auto direct = store();
-        const auto position =
-            fmt::format("{} {}", (direct.now() + delay).time_since_epoch().count(), INT64_MAX);
+        const detail::sql::SweepPosition position{
+            (direct.now() + delay).time_since_epoch().count()};
+        session().run("DELETE FROM rowq_sweeps");
         direct.write({direct.bound(detail::sql::move_sweep(direct.statements(), {}, position))});
     }
     void start_resolver() {

@@ -59,9 +59,10 @@ TEST_P(DatabaseOfVersion011, a_dead_job_repeats_its_steps_only_if_an_operator_as
     session().run("DELETE FROM rowq_jobs WHERE id > 5"); // draining would wait for their retries
     const auto drain = work(R"sh(--drain --max-attempts 1 --exec 'eval "$(cat)"')sh");
     const auto first = run("rowq migrate && touch fixed && rowq redrive 2 && " + drain);
-    EXPECT_EQ(first.out.find("paid"), std::string::npos);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, " 0 done", first.err);
     EXPECT_PRED_FORMAT2(testing::IsSubstring, "charge (rowq 0.11)", first.err);
-    const auto second = run("rowq redrive 2 --from-step 'charge (rowq 0.11)' && " + drain);
+    const auto second =
+        run("rowq redrive 2 --from-step 'charge (rowq 0.11)' && " + drain + " && rowq result 2");
     EXPECT_PRED_FORMAT2(testing::IsSubstring, "paid", second.out) << second.err;
 }
 

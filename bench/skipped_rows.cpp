@@ -6,7 +6,7 @@
 //
 // Each round also measures a clean table for reference. Held jobs appear to rowq as claimed by
 // another process. An extra SQLite case has the measured broker hold them itself.
-#include "engine/claim/file_lock/file_lock_claims.hpp"
+#include "foundation/base/stable_hash.hpp"
 #include "harness/options.hpp"
 #include "harness/results.hpp"
 #include "storage/db/ofd_file_locks.hpp"
@@ -24,7 +24,6 @@
 
 using namespace rowq::bench;
 using namespace rowq::test;
-namespace claim = rowq::detail::claim;
 namespace db = rowq::detail::db;
 
 namespace {
@@ -57,8 +56,8 @@ Holder hold_in_sqlite(const TestDatabase& database, ClaimStrategy strategy) {
     for (long long id = 1; id <= held_rows; ++id) {
         const std::string text = std::to_string(id);
         const auto number = strategy == ClaimStrategy::row_lock
-                                ? claim::lock_number({"row:jobs\n", text})
-                                : claim::lock_number({"key:accounts-", text});
+                                ? rowq::detail::stable_hash({"row:jobs\n", text})
+                                : rowq::detail::stable_hash({"key:accounts-", text});
         held->rows.push_back(held->holds.try_lock(number).value());
     }
     return held;

@@ -105,7 +105,7 @@ public:
         config_.use_control_tables = on;
         return *this;
     }
-    /// Makes the broker's limits and schedules count as declared this long before start(). A process
+    /// Makes the broker's declarations count as made this long before start(). A process
     /// that a supervisor replaces thus does not win against a release that has started since. Default: 0.
     BrokerOptions& declaration_age(std::chrono::milliseconds age) {
         config_.declaration_age = age;

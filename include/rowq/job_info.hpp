@@ -260,8 +260,8 @@ struct WorkerInfo {
     std::vector<WorkerProblem> problems = {}; ///< at most 100
     /// Its next heartbeat is overdue: the process has died or is suspended, or cannot write.
     bool unresponsive = false;
-    /// What it declares: a hash of each definition, by "schedule:NAME", "limit:QUEUE" or, for a limit
-    /// per partition key, "key-limit:QUEUE".
+    /// What it declares: a hash of each definition, by "schedule:NAME", "death-hook:QUEUE:KIND",
+    /// "limit:QUEUE" or, for a limit per partition key, "key-limit:QUEUE".
     std::map<std::string, std::string> declarations = {};
     Timestamp declared_at = {}; ///< when it made its declarations, by the database's clock
 };

@@ -196,6 +196,23 @@ TEST_P(ControlTables, uninstall_drops_only_the_tables_of_rowq) {
     check("rowq uninstall", 0, "rowq has no tables");
 }
 
+TEST_P(ControlTables, uninstall_does_not_drop_a_push_that_commits_while_it_waits) {
+    const auto pusher = another_session();
+    pusher->run("BEGIN; INSERT INTO rowq_jobs (payload) VALUES ('x')");
+    const auto uninstall = start("exec rowq uninstall");
+    if (GetParam().server != Server::sqlite) { // SQLite does not show who waits
+        const auto waiting = of(
+            "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'",
+            "",
+            "SELECT count(*) FROM information_schema.processlist WHERE db = DATABASE() AND state LIKE 'Waiting for table%'");
+        ASSERT_TRUE(eventually([&] { return session().number(waiting) > 0; }));
+    }
+    pusher->run("COMMIT");
+    const auto ended = uninstall->wait();
+    EXPECT_NE(ended.err.find("--discard-jobs"), std::string::npos) << ended.out << ended.err;
+    check(drain, 0, "1 done");
+}
+
 TEST_P(ControlTables, a_fifo_worker_and_a_plain_one_do_not_share_a_job) {
     const auto worker = start(
         "seq 2 | rowq push --lines && exec " +

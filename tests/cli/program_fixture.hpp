@@ -53,6 +53,7 @@ protected:
         return start(command_line)->wait();
     }
     [[nodiscard]] Session& session() { return database_->session(); }
+    [[nodiscard]] std::unique_ptr<Session> another_session() const { return database_->connect(); }
     [[nodiscard]] std::vector<std::string> lines(const std::string& file) const {
         std::ifstream in(folder / file);
         std::vector<std::string> all;

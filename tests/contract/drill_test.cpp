@@ -345,6 +345,23 @@ TEST_P(Drill, most_jobs_expire) {
     EXPECT_EQ(warnings_of(admin(), {}), "");
 }
 
+TEST_P(Drill, most_jobs_expire_without_a_history) {
+    sql("DELETE FROM jobs WHERE id > 2");
+    work();
+    Publisher<std::string>(*workers, table, "unserved")
+        .push_many(std::vector<std::string>(19, "x"), {.expires = 100ms});
+    expect_finding("jobs_dying", "[expired=19]");
+    sql("UPDATE jobs SET failed_at = " + instant_from_now(database(), -3600));
+    EXPECT_EQ(warnings_of(admin(), {}), "");
+}
+
+TEST_P(Drill, a_limit_that_is_not_reached_excuses_no_backlog) {
+    insert_range(session(), 51, 5'000);
+    admin().set_limit({.queue = "q", .concurrency = 1'000, .rate = Rate{10'000, 1s}});
+    work_slowly();
+    expect_finding("jobs_overdue", "");
+}
+
 TEST_P(Drill, a_rate_of_one_per_hour_holds_jobs) {
     admin().set_limit({.queue = "q", .rate = Rate{1, 1h}});
     work();
@@ -849,9 +866,9 @@ TEST_P(Drill, a_busy_and_healthy_queue_yields_no_warning) {
     insert_range(session(), 51, 5'000);
     keep_history();
     sql("UPDATE jobs SET priority = 1 WHERE id = 1");
-    admin().set_limit({.queue = "q", .rate = Rate{100, 1s}});
+    // A busy machine may not reach a higher rate, and the warning about the backlog is then right.
+    admin().set_limit({.queue = "q", .rate = Rate{3, 1s}});
     work_with([](const std::string& payload) {
-        std::this_thread::sleep_for(20ms);
         if (payload.ends_with('7')) throw std::runtime_error("bad address");
     })
         .workers(4)

@@ -142,6 +142,9 @@ TEST_P(StoredDeadLetters, include_tables_unless_they_are_dropped_or_shared) {
     expect_dead({2});
     session().run("INSERT INTO rowq_dead_letters VALUES ('other', 'dead2', 1)");
     expect_dead({});
+    expect_error(ErrorCode::invalid_config, "dead2", [&] { return admin().erase({.ids = {2}}); });
+    const Admin naming(*console, table, {.dead_letter = "dead2"});
+    EXPECT_EQ(naming.erase({.ids = {2}}).erased, std::vector<Id>{2});
 }
 
 class DeathHooks : public Endings {
@@ -206,7 +209,27 @@ TEST_P(DeathHooks, commit_with_the_death_or_not_at_all) {
     EXPECT_EQ(rows("jobs WHERE failed_at IS NULL"), 1);
 }
 
-using StoredDeathHooks = DeathHooks;
+class StoredDeathHooks : public DeathHooks {
+protected:
+    static Kinds importing_without_hook() {
+        Kinds kinds;
+        kinds.add("import", [](Text) {});
+        return kinds;
+    }
+    Broker start_canary(const Kinds& kinds) {
+        auto canary = broker();
+        canary.subscribe(table, "q", kinds);
+        canary.start();
+        return canary;
+    }
+    std::string stored_queue() { return session().one("SELECT hook_queue FROM rowq_death_hooks"); }
+    // Lets a job expire, and returns the queue of its hook's job, or "" if it has got none.
+    std::string hook_of_an_expiry() {
+        const auto id = push("", {.kind = "import", .expires = 1ms});
+        EXPECT_EQ(client->result(id, soon).state, expired);
+        return session().one("SELECT coalesce(max(queue), '') FROM jobs WHERE kind = 'failed'");
+    }
+};
 ROWQ_CASES(StoredDeathHooks, cases_of(ClaimStrategy::lease));
 
 TEST_P(StoredDeathHooks, are_pushed_by_another_service_with_the_columns_of_their_own) {
@@ -233,12 +256,30 @@ TEST_P(StoredDeathHooks, are_pushed_by_another_service_with_the_columns_of_their
 
 TEST_P(StoredDeathHooks, are_withdrawn_by_a_worker_that_has_the_kind_without_one) {
     work(importing());
-    Kinds kinds;
-    kinds.add("import", [](Text) {});
-    work(kinds);
+    work(importing_without_hook());
     serve_another_queue();
-    EXPECT_EQ(client->result(push("", {.kind = "import", .expires = 1ms}), soon).state, expired);
-    EXPECT_EQ(rows("jobs"), 1);
+    EXPECT_EQ(hook_of_an_expiry(), "");
+}
+
+TEST_P(StoredDeathHooks, outlast_a_canary_that_has_none) {
+    work(importing());
+    start_canary(importing_without_hook()).stop();
+    serve_another_queue();
+    EXPECT_EQ(hook_of_an_expiry(), "q");
+}
+
+TEST_P(StoredDeathHooks, of_a_canary_end_with_it) {
+    work(importing());
+    auto canary = start_canary(importing("canary"));
+    EXPECT_EQ(stored_queue(), "canary");
+    canary.stop();
+    EXPECT_TRUE(eventually([&] { return stored_queue().empty(); }));
+}
+
+TEST_P(StoredDeathHooks, are_withdrawn_when_the_last_process_that_declares_them_ends) {
+    work(importing_without_hook());
+    start_canary(importing("canary")).stop();
+    EXPECT_TRUE(eventually([&] { return rows("rowq_death_hooks WHERE declaration <> ''") == 0; }));
 }
 
 TEST_P(StoredDeathHooks, have_no_hook_of_their_own) {
@@ -269,6 +310,31 @@ TEST_P(StoredDeathHooks, are_refused_where_they_could_not_run) {
     session().run(
         "DELETE FROM ordered; CREATE UNIQUE INDEX one_per_key ON ordered (partition_key)");
     expect_error(ErrorCode::invalid_config, "unique index", [&] { work(importing("hooks")); });
+}
+
+class EndingsUnderRowSecurity : public DeathHooks {
+    void SetUp() override {
+        DeathHooks::SetUp();
+        if (!IsSkipped()) session().run("ALTER TABLE jobs ENABLE ROW LEVEL SECURITY");
+    }
+};
+ROWQ_CASES(EndingsUnderRowSecurity, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(EndingsUnderRowSecurity, push_no_hook_for_another_tenant) {
+    session().run("ALTER TABLE jobs ADD tenant integer DEFAULT 1");
+    expect_error(ErrorCode::invalid_config, "\"tenant\"", [&] { work(importing()); });
+    use(table.header_column("tenant"));
+    work(importing());
+}
+
+TEST_P(EndingsUnderRowSecurity, record_no_error_of_a_parent) {
+    const auto child = push("", {.after = {push("bad")}});
+    work_on_graphs();
+    ASSERT_EQ(client->result(child, soon).state, dead);
+    EXPECT_EQ(rows("rowq_history WHERE outcome = 'dead'"), 2);
+    EXPECT_EQ(rows("rowq_history WHERE error <> ''"), 0);
 }
 
 class WrongClocks : public Endings {

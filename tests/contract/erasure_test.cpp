@@ -150,6 +150,14 @@ TEST_P(Erasing, takes_several_batches_and_says_what_it_could_not_search) {
     EXPECT_EQ(admin->erase({.ids = {"no number"}}).erased, Ids());
 }
 
+TEST_P(Erasing, says_if_the_history_cannot_lead_it_to_finished_jobs) {
+    admin->set_history({.payload_bytes = 0});
+    EXPECT_EQ(admin->erase({.key = ada}).notes.size(), 1U);
+    admin->set_history({.enabled = false, .payload_bytes = 100});
+    EXPECT_EQ(admin->erase({.search = ada}).notes.size(), 1U);
+    EXPECT_EQ(admin->erase({.ids = {1}}).notes.size(), 0U);
+}
+
 TEST_P(ErasingBesideWorkers, skips_a_running_job_and_keeps_its_steps) {
     const Id id = push(ada, "hang");
     auto worker = start_worker();

@@ -1,7 +1,7 @@
 // Delays and defaults after failures.
-#include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "engine/consume/job_policy.hpp"
 #include "foundation/base/backoff.hpp"
+#include "foundation/base/stable_hash.hpp"
 
 #include <rowq/table.hpp>
 
@@ -97,15 +97,14 @@ TEST(RetryAfter, ClampsNegativeAndHugeDelays) {
     EXPECT_EQ(retry_after(1.5s).delay(), 1'500ms);
 }
 
-TEST(FileLockNumber, IsDeterministicAndDistinguishesInputs) {
+TEST(StableHash, IsDeterministicAndDistinguishesInputs) {
     std::set<std::uint64_t> seen;
     for (int i = 0; i < 200'000; ++i)
-        seen.insert(claim::lock_number({"row:", "t", "\n", std::to_string(i)}));
+        seen.insert(stable_hash({"row:", "t", "\n", std::to_string(i)}));
     EXPECT_EQ(seen.size(), 200'000U);
-    EXPECT_NE(claim::lock_number({"row:", "a"}), claim::lock_number({"key:", "a"}));
-    EXPECT_EQ(claim::lock_number({"key:", "accounts-7"}) >> 63U, 0U);
-    EXPECT_EQ(
-        claim::lock_number({"key:", "accounts-7"}), claim::lock_number({"key:", "accounts-7"}));
+    EXPECT_NE(stable_hash({"row:", "a"}), stable_hash({"key:", "a"}));
+    EXPECT_EQ(stable_hash({"key:", "accounts-7"}) >> 63U, 0U);
+    EXPECT_EQ(stable_hash({"key:", "accounts-7"}), stable_hash({"key:", "accounts-7"}));
 }
 
 }} // namespace rowq::detail::consume

@@ -1,6 +1,6 @@
 #include "engine/admission/limit_usage.hpp"
 
-#include "engine/claim/file_lock/file_lock_claims.hpp"
+#include "foundation/base/stable_hash.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/text.hpp"
 
@@ -28,7 +28,7 @@ std::string folded(std::string_view name) {
 UsageRowId key_usage_row(db::Kind kind, std::string_view key) {
     const bool folds = sql::capabilities_of(kind).folds_text;
     const auto text = folds ? folded(key) : std::string(key);
-    return static_cast<UsageRowId>(claim::lock_number({text}) | 1U);
+    return static_cast<UsageRowId>(stable_hash({text}) | 1U);
 }
 
 std::int64_t LimitUsage::slots() const noexcept {

@@ -190,7 +190,7 @@ void BrokerCore::keep_only(consume::SubscriptionConfig config, std::shared_ptr<O
     options_.observer = std::move(observer);
 }
 
-void BrokerCore::declare(const TableSpec& table, const std::variant<Schedule, Limit>& declaration) {
+void BrokerCore::declare(const TableSpec& table, const broker::Declaration& declaration) {
     const std::lock_guard lock(mutex_);
     if (state_ != State::starting)
         throw Error(
@@ -205,6 +205,8 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
     consume::SharedPools& pools) try {
     config.policies = {config.table, *config.options, config.handler, options_.middleware};
+    config.death_hooks = component_->death_hooks_of(config);
+    if (!config.death_hooks.empty()) declarations_.declare(config.table, config.death_hooks);
     config.attach = component_->attach_to(config);
     config.effects = component_->effects_for(config.table);
     config.read_renewed_attempts = component_->renewed_attempts_in(config.table);
@@ -298,7 +300,7 @@ void BrokerCore::start() {
     const std::lock_guard lock(mutex_);
     consume::SharedPools pools;
     auto opened = open_all(pools);
-    component_->declare(options_.use_control_tables);
+    if (options_.use_control_tables) component_->store_death_rules();
     open_services(opened);
     consumers_ = std::move(opened);
     router_.emplace(runtime_, *database_, *options_.observer, consumers_, *notifier_);

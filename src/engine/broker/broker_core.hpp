@@ -27,7 +27,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
 namespace rowq::detail {
@@ -38,14 +37,16 @@ namespace broker {
 class Component {
 public:
     virtual ~Component() = default;
-    // Called when a subscription is checked or started.
+    // Called in this order when a subscription is checked or started.
+    [[nodiscard]] virtual control::DeathHooks death_hooks_of(
+        const consume::SubscriptionConfig& config) = 0;
     [[nodiscard]] virtual consume::Attach attach_to(const consume::SubscriptionConfig& config) = 0;
     [[nodiscard]] virtual control::TransitionEffects effects_for(const TableSpec& table) = 0;
     virtual void record_in(const TableSpec& table, std::shared_ptr<history::Recorder> recorder) = 0;
     [[nodiscard]] virtual consume::ReadRenewedAttempts renewed_attempts_in(
         const TableSpec& table) = 0;
-    // Stores what other processes must know about the subscriptions. An Error fails the broker's start.
-    virtual void declare(bool uses_control_tables) = 0;
+    // Stores what other processes must know about the subscriptions, apart from their declarations.
+    virtual void store_death_rules() = 0;
     virtual void replay_after_steps(bool enabled) = 0; // see TestBroker; thread safe
     // The broker starts these with its own, and stops them after the last settlement.
     [[nodiscard]] virtual std::vector<runtime::Service*> services() = 0;
@@ -65,7 +66,7 @@ public:
     BrokerCore& operator=(const BrokerCore&) = delete;
 
     void add(consume::SubscriptionConfig config);
-    void declare(const TableSpec& table, const std::variant<Schedule, Limit>& declaration);
+    void declare(const TableSpec& table, const broker::Declaration& declaration);
     void check();
     void start();
     void run();

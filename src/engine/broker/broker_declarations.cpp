@@ -7,8 +7,7 @@
 
 namespace rowq::detail::broker {
 
-void BrokerDeclarations::declare(
-    const TableSpec& table, const std::variant<Schedule, Limit>& declaration) {
+void BrokerDeclarations::declare(const TableSpec& table, const Declaration& declaration) {
     const auto [entry, is_new] = declared_.try_emplace(table.name(), TableDeclarations{table});
     auto& declared = entry->second;
     try {
@@ -43,7 +42,7 @@ void BrokerDeclarations::open(
     if (!options.use_control_tables && !declared_.empty())
         throw Error(
             ErrorCode::invalid_config,
-            "limits and schedules are stored in the control tables: remove use_control_tables(false)");
+            "limits, schedules and death hooks are stored in the control tables: remove use_control_tables(false)");
     const auto warn = [&options](std::string_view table, std::string_view text) {
         options.observer->on(
             {.kind = Event::Kind::warning, .subscription = table, .table = table, .text = text});

@@ -1,4 +1,4 @@
-// The limits and schedules that a broker declares, and the runners of the schedules of its tables.
+// What a broker declares, and the runners of the schedules of its tables.
 #pragma once
 
 #include "engine/broker/declarer.hpp"
@@ -12,7 +12,6 @@
 #include <list>
 #include <map>
 #include <string>
-#include <variant>
 
 namespace rowq::detail::broker {
 
@@ -20,7 +19,7 @@ namespace rowq::detail::broker {
 class BrokerDeclarations {
 public:
     // Throws as TableDeclarations::add().
-    void declare(const TableSpec& table, const std::variant<Schedule, Limit>& declaration);
+    void declare(const TableSpec& table, const Declaration& declaration);
 
     // Throws as open() would, but stores nothing.
     void check(db::Database& database, const PushEffectsByTable& effects) const;

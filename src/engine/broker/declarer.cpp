@@ -36,14 +36,19 @@ void TableDeclarations::add(const TableSpec& described, const Limit& limit) {
     limits[control::limit_subject(limit)] = limit;
 }
 
+void TableDeclarations::add(const TableSpec&, const control::DeathHooks& added) {
+    hooks.insert(added.begin(), added.end());
+}
+
 void TableDeclarations::check(db::Database& database, const PushEffectsByTable& effects) const try {
     const auto timeouts = database.lock_limits(default_lock_timeout);
     control::Schema schema(database, table.name());
     if (const auto gap = control::inspect(schema).gap; !gap.empty())
         throw Error(
-            ErrorCode::schema, fmt::format(
-                                   "cannot declare a limit or a schedule, because {}: run \"{}\"",
-                                   gap, control::command_for("migrate", table.name())));
+            ErrorCode::schema,
+            fmt::format(
+                "cannot declare a limit, a schedule or a death hook, because {}: run \"{}\"", gap,
+                control::command_for("migrate", table.name())));
     if (schedules.empty()) return;
     cron::ScheduleStore(database, table.name(), timeouts).require();
     const cron::ScheduledJobs jobs(database, table, effects, timeouts);
@@ -92,7 +97,7 @@ Declarer::Declarer(
 
 // The heartbeat comes first, so that no other process takes these declarations for those of a dead one.
 void Declarer::declare(bool runs_schedules, std::chrono::milliseconds age) try {
-    shared_.require("declaring a limit or a schedule");
+    shared_.require("declaring a limit, a schedule or a death hook");
     schedules_.require();
     std::set<std::string> subjects;
     for (const auto& [subject, limit] : declared_.limits) {
@@ -103,6 +108,10 @@ void Declarer::declare(bool runs_schedules, std::chrono::milliseconds age) try {
         const auto subject = control::schedule_subject(name);
         subjects.insert(subject);
         if (runs_schedules) identity_.declarations[subject] = cron::digest_of(schedule);
+    }
+    for (const auto& [kind, hook] : declared_.hooks) {
+        subjects.insert(control::hook_subject(kind));
+        identity_.declarations[control::hook_subject(kind)] = control::digest_of(hook);
     }
     identity_.declared_at = shared_.now() - age;
     send_heartbeat();
@@ -170,14 +179,19 @@ Declarer::Time Declarer::compare() try {
     return stored_.repeat(&comparing_, comparison_interval);
 } catch (const Error& error) {
     if (!control::is_outage(error) && !std::exchange(has_warned_, true))
-        warn(fmt::format(
-            "cannot keep the declared limits and schedules up to date: {}", error.what()));
+        warn(fmt::format("cannot keep this process's declarations up to date: {}", error.what()));
     return comparing_.next_tick(comparison_interval);
 }
 
 void Declarer::store(const std::set<std::string>& subjects) {
     for (const auto& [subject, limit] : declared_.limits) {
         if (subjects.contains(subject)) shared_.limit_store().declare(limit);
+    }
+    auto& schema = shared_.schema();
+    for (const auto& [kind, hook] : declared_.hooks) {
+        if (subjects.contains(control::hook_subject(kind)))
+            schema.write(
+                sql::set_death_hook(schema.statements(), kind, hook, control::digest_of(hook)));
     }
     std::optional<cron::ScheduledJobs> jobs; // reads the catalog
     for (const auto& [name, schedule] : declared_.schedules) try {

@@ -1,7 +1,7 @@
-// Stores the limits and schedules that a broker declares, by the rule in control/declarations.hpp.
+// Stores the limits, schedules and death hooks that a broker declares, by the rule in control/declarations.hpp.
 #pragma once
 
-#include "engine/control/shared_state.hpp"
+#include "engine/control/death_rules.hpp"
 #include "engine/cron/schedule_changes.hpp"
 #include "foundation/runtime/service.hpp"
 
@@ -10,6 +10,7 @@
 #include <atomic>
 #include <future>
 #include <set>
+#include <variant>
 
 namespace rowq::detail::broker {
 
@@ -18,13 +19,17 @@ struct TableDeclarations {
     TableSpec table; // the description with which its first schedule was declared
     cron::Declarations schedules = {};
     std::map<std::string, Limit> limits = {}; // by subject
+    control::DeathHooks hooks = {};
 
-    // Both throw `invalid_config` if the declaration is invalid.
+    // These throw `invalid_config` if the declaration is invalid.
     void add(const TableSpec& described, Schedule schedule); // also if its name has been declared
     void add(const TableSpec& described, const Limit& limit);
+    void add(const TableSpec& described, const control::DeathHooks& added);
     // Throws Error if the control tables are incomplete, or a schedule does not fit the table.
     void check(db::Database& database, const PushEffectsByTable& effects) const;
 };
+
+using Declaration = std::variant<Schedule, Limit, control::DeathHooks>;
 
 // The identity under which a broker sends its heartbeats for one table.
 [[nodiscard]] WorkerInfo new_identity(const runtime::Timeline& timeline);

@@ -3,6 +3,7 @@
 
 #include "engine/consume/job.hpp"
 #include "engine/consume/job_policy.hpp"
+#include "engine/control/death_rules.hpp"
 #include "engine/control/transitions.hpp"
 #include "model/table/description.hpp"
 
@@ -20,6 +21,7 @@ struct SubscriptionConfig {
     bool row_mode = false;
     Handler handler;
     std::shared_ptr<SubscriptionOptions> options;     // rowq::Subscription sets them until start()
+    control::DeathHooks death_hooks = {};             // set by start()
     Attach attach = {};                               // set by start()
     control::TransitionEffects effects = {};          // set by start()
     ReadRenewedAttempts read_renewed_attempts = {};   // set by start()

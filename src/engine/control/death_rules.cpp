@@ -1,27 +1,33 @@
 #include "engine/control/death_rules.hpp"
 
+#include "foundation/base/stable_hash.hpp"
 #include "foundation/base/value_conversions.hpp"
+#include "storage/sql/text.hpp"
+
+#include <fmt/format.h>
 
 #include <sstream>
 
 namespace rowq::detail::control {
 
-bool DeathRules::store(Schema& schema) const {
-    const bool has_kinds = !hooks.empty() || !kinds_without_hook.empty();
-    if (dead_letters.empty() && !has_kinds) return true;
+std::string digest_of(const sql::DeathHook& hook) {
+    const auto columns = sql::joined(hook.copied_columns, "\n");
+    return fmt::format("{:x}", stable_hash({hook.kind, "\n", hook.queue, "\n", columns}));
+}
+
+bool store_dead_letters(Schema& schema, std::span<const sql::DeadLetter> all) {
     if (schema.locate(sql::dead_letters_table) != TableAccess::readable) return false;
-    const auto& control = schema.statements();
-    for (const auto& one : dead_letters) schema.write(sql::add_dead_letter(control, one));
-    if (!has_kinds) return true;
-    const auto stored = read_death_hooks(schema.read(sql::select_death_hooks(control)));
-    for (const auto& [kind, hook] : hooks) {
-        if (!stored.contains(kind) || stored.at(kind) != hook)
-            schema.write(sql::set_death_hook(control, kind, hook));
-    }
-    for (const auto& kind : kinds_without_hook) {
-        if (stored.contains(kind)) schema.write(sql::remove_death_hook(control, kind));
-    }
+    for (const auto& one : all) schema.write(sql::add_dead_letter(schema.statements(), one));
     return true;
+}
+
+void withdraw_death_hooks(SharedState& shared, std::span<const sql::HookedKind> kinds) {
+    shared.require("withdrawing a death hook");
+    const auto live = shared.workers();
+    for (const auto& kind : kinds) {
+        if (newest_declarer(live, hook_subject(kind)) == nullptr)
+            shared.schema().write(sql::withdraw_death_hook(shared.schema().statements(), kind));
+    }
 }
 
 std::vector<sql::DeadLetter> read_dead_letters(const db::Result& rows) {

@@ -1,10 +1,12 @@
-// Processes declare limits and schedules in their code, and during a deploy they disagree. One rule decides:
-// the most recently started live declarer wins, and an operator's setting overrides it.
+// Processes declare limits, schedules and death hooks in their code, and during a deploy they disagree. One
+// rule decides: the most recently started live declarer wins, and an operator's setting overrides it.
 //
 // A heartbeat lists the declarations of its process as *digests*, which are hashes of the definitions. The
-// row of a limit or schedule has the digest of the declaration from which it comes, or NULL if an operator
-// has set it. An empty digest matches no declaration, so the winner replaces that row.
+// stored row has the digest of the declaration from which it comes, or NULL if an operator has set it.
+// An empty digest matches no declaration, so the winner replaces that row.
 #pragma once
+
+#include "storage/sql/control/death_rules.hpp"
 
 #include <rowq/job_info.hpp>
 #include <rowq/limit.hpp>
@@ -16,7 +18,7 @@
 
 namespace rowq::detail::control {
 
-// A *subject* names a limit or a schedule; see WorkerInfo::declarations.
+// A *subject* names what is declared; see WorkerInfo::declarations.
 using DigestsBySubject = std::map<std::string, std::string>;
 
 [[nodiscard]] inline std::string limit_subject(const Limit& limit) {
@@ -25,6 +27,10 @@ using DigestsBySubject = std::map<std::string, std::string>;
 
 [[nodiscard]] inline std::string schedule_subject(const std::string& name) {
     return "schedule:" + name;
+}
+
+[[nodiscard]] inline std::string hook_subject(const sql::HookedKind& hooked) {
+    return "death-hook:" + hooked.queue + ":" + hooked.kind;
 }
 
 // Null if none of the live workers declares the subject. One that is shutting down no longer counts.

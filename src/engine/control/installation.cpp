@@ -43,11 +43,25 @@ bool is_data_node(Schema& schema) {
     return citus && !citus->on_coordinator;
 }
 
-std::vector<std::string> read_names(Schema& schema, const std::string& statement) {
+std::vector<std::string> names_in(const db::Result& rows) {
     std::vector<std::string> names;
-    for (const auto& value : schema.read(statement).values)
-        names.push_back(as_text(value).value_or(""));
+    for (const auto& value : rows.values) names.push_back(as_text(value).value_or(""));
     return names;
+}
+
+// Returns the job tables whose jobs would be deleted, or never wake, without the tables `dropped`.
+std::vector<std::string> tables_losing_jobs(
+    const sql::ControlSql& statements, std::span<const std::string> dropped,
+    const Schema::Run& read) {
+    std::vector<std::string> losing;
+    if (std::ranges::count(dropped, sql::waits_table) > 0)
+        losing = names_in(read(sql::select_tables_with_waiting_jobs(statements)));
+    if (std::ranges::count(dropped, default_job_table) > 0) {
+        std::erase(losing, default_job_table);
+        if (read(sql::select_any_row(statements, default_job_table)).rows() > 0)
+            losing.emplace_back(default_job_table);
+    }
+    return losing;
 }
 
 // Returns their versions.
@@ -166,26 +180,31 @@ UninstallResult uninstall(Schema& schema, const UninstallOptions& options) {
 
     UninstallResult result;
     if (tables.contains(sql::registrations_table))
-        result.kept = read_names(schema, sql::select_registered_tables(statements));
-    if (tables.contains(sql::waits_table))
-        result.losing_jobs = read_names(schema, sql::select_tables_with_waiting_jobs(statements));
+        result.kept = names_in(schema.read(sql::select_registered_tables(statements)));
     if (is_standard_table(schema.catalog_of(default_job_table))) {
         result.dropped.emplace_back(default_job_table);
         std::erase(result.kept, default_job_table);
-        std::erase(result.losing_jobs, default_job_table);
-        if (schema.read(sql::select_any_row(statements, default_job_table)).rows() > 0)
-            result.losing_jobs.emplace_back(default_job_table);
     }
+    auto with_jobs = result.dropped;
+    if (tables.contains(sql::waits_table)) with_jobs.emplace_back(sql::waits_table);
     for (const auto name : sql::control_tables) {
         if (tables.contains(name)) result.dropped.emplace_back(name);
     }
-    if (options.dry_run) return result;
-
-    if (!result.losing_jobs.empty() && !options.discard_jobs)
-        refuse(fmt::format(
-            "jobs of the table {} would be deleted or never wake: finish or delete them first, or "
-            "agree with discard_jobs (--discard-jobs)",
-            printable(result.losing_jobs.front())));
+    if (options.dry_run || options.discard_jobs) {
+        result.losing_jobs = tables_losing_jobs(
+            statements, with_jobs, [&](const std::string& select) { return schema.read(select); });
+        if (options.dry_run) return result;
+    } else if (!with_jobs.empty()) {
+        // Without the lock, a push could commit between the check and the drop.
+        schema.with_locked_tables(with_jobs, [&](const Schema::Run& run) {
+            if (const auto losing = tables_losing_jobs(statements, with_jobs, run); !losing.empty())
+                refuse(fmt::format(
+                    "jobs of the table {} would be deleted or never wake: finish or delete them "
+                    "first, or agree with discard_jobs (--discard-jobs)",
+                    printable(losing.front())));
+            for (const auto& name : with_jobs) run(sql::drop_table(statements, name));
+        });
+    }
     for (const auto& name : result.dropped) schema.alter(sql::drop_table(statements, name));
     if (statements.kind() == db::Kind::postgres)
         schema.alter(sql::drop_notify_function(statements));

@@ -1,8 +1,8 @@
 #include "engine/control/job_canceller.hpp"
 
-#include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "engine/claim/schema_tracker.hpp"
 #include "engine/control/claim_guard.hpp"
+#include "foundation/base/stable_hash.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/conflict_retry.hpp"
 #include "storage/query/bind.hpp"
@@ -27,7 +27,7 @@ enum CancelColumn : std::size_t {
 std::int64_t fingerprint_by(const db::Result& row, std::size_t column) {
     const auto text = as_text(row.at(0, column));
     if (!text) return 0;
-    return static_cast<std::int64_t>(claim::lock_number({*text}) >> 4U << 3U | column);
+    return static_cast<std::int64_t>(stable_hash({*text}) >> 4U << 3U | column);
 }
 
 bool has_fingerprint(const db::Result& row, std::int64_t fingerprint) {

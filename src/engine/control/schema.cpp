@@ -3,6 +3,7 @@
 #include "engine/control/registration.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "foundation/runtime/deadline.hpp"
+#include "storage/sql/control/migrations.hpp"
 
 #include <fmt/format.h>
 
@@ -138,6 +139,29 @@ void Schema::add_if_missing(const std::string& statement) try {
     alter(statement);
 } catch (const Error& error) {
     if (error.cause() != ErrorCause::duplicate) throw;
+}
+
+// MySQL's table locks outlast the transaction, so their connection must not return to the pool.
+void Schema::with_locked_tables(
+    std::span<const std::string> tables, const std::function<void(const Run&)>& work) try {
+    const auto locked_work = [&](db::Transaction& in) {
+        const Run run = [&](const std::string& statement) {
+            const db::Query query(statement);
+            return std::move(in.run(std::array{db::make_call(query)}).back());
+        };
+        run(sql::lock_tables(statements_, tables));
+        work(run);
+        return in.finish({});
+    };
+    const auto limits = database_.lock_limits(lock_timeout_);
+    if (const auto connection = database_.connect_unpooled()) {
+        db::Transaction in(*connection, {.begin = true, .commit = true, .limits = limits});
+        locked_work(in);
+    } else {
+        database_.transact(locked_work, limits);
+    }
+} catch (const Error& error) {
+    throw explained(error);
 }
 
 Error Schema::explained(const Error& error) const {

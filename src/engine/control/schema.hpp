@@ -53,6 +53,11 @@ public:
     // Like alter(), for a column or an index that may exist already.
     void add_if_missing(const std::string& statement);
 
+    using Run = std::function<db::Result(const std::string& statement)>;
+    // Calls `work` while no other session can use the tables, and then commits.
+    void with_locked_tables(
+        std::span<const std::string> tables, const std::function<void(const Run&)>& work);
+
 private:
     [[nodiscard]] Error explained(const Error& error) const;
 

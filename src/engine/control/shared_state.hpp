@@ -91,6 +91,7 @@ public:
     // starts the message, as in "pausing a queue".
     void require(std::string_view feature);
     [[nodiscard]] const Schema& schema() const noexcept { return schema_; }
+    [[nodiscard]] Schema& schema() noexcept { return schema_; }
     // The GRANT statements that a worker needs, without the user.
     [[nodiscard]] std::string grants() const { return schema_.statements().grant_shared_state(); }
 
@@ -100,7 +101,7 @@ public:
     void pause(const std::string& queue) const;
     void resume(const std::string& queue) const; // for the whole table, ends every pause
     [[nodiscard]] LimitStore limit_store() const { return {database_, limit_sql_, limits_}; }
-    // The declarations from which the stored limits and schedules come.
+    // The declarations from which the stored limits, schedules and death hooks come.
     [[nodiscard]] DigestsBySubject declarations(PolledRead* polled = nullptr) const;
     [[nodiscard]] Timestamp now() const;                     // by the database's clock
     void set_history(const HistorySettings& settings) const; // replaces those of its queue

@@ -1,11 +1,11 @@
 #include "engine/cron/scheduled_jobs.hpp"
 
-#include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "engine/claim/open_queue.hpp"
 #include "engine/cron/definition.hpp"
 #include "engine/publish/plain_push.hpp"
 #include "engine/publish/push_checks.hpp"
 #include "foundation/base/json_object.hpp"
+#include "foundation/base/stable_hash.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/query/bind.hpp"
 #include "storage/sql/control/schedules.hpp"
@@ -60,7 +60,7 @@ PushTarget schedule_target(
     return {dialect, description, std::move(catalog)};
 }
 
-std::uint64_t payload_hash(const std::string& payload) { return claim::lock_number({payload}); }
+std::uint64_t payload_hash(const std::string& payload) { return stable_hash({payload}); }
 
 } // namespace
 

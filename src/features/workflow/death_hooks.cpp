@@ -61,6 +61,8 @@ std::vector<std::string> columns_for_hooks(Store& store) {
         store.reject(
             "on_death needs a dead state, a generated id and the columns kind, headers and payload: describe them");
     const auto catalog = preflight::read_catalog(*store.database(), table);
+    const auto row_security = store.statements().control().dialect().row_security(table);
+    const bool has_row_security = row_security && store.read(*row_security).rows() > 0;
     constexpr std::array copied_roles{
         Role::payload, Role::priority, Role::partition_key, Role::header_column};
     std::vector<std::string> copied;
@@ -72,7 +74,13 @@ std::vector<std::string> columns_for_hooks(Store& store) {
         const auto* described = table.find_named(column.name);
         if (described == nullptr && !column.nullable && !sql::is_filled_by_database(column))
             refuse("has no default: give it one, or describe it as a header column to copy it");
-        if (described == nullptr || column.computed) continue;
+        if (column.computed) continue;
+        // The default of a tenant's column would give the dead job's payload to another tenant.
+        if (has_row_security && (described == nullptr || described->role == Role::data))
+            refuse(
+                "would get its default, which under row-level security may change the job's tenant: "
+                "describe it as a header column to copy it");
+        if (described == nullptr) continue;
         if (described->role == Role::headers && sql::declared_length(column))
             refuse("may be too short for the dead job's error: give it the type text or json");
         if (std::ranges::count(copied_roles, described->role) == 0) continue;

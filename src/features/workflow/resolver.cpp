@@ -23,7 +23,7 @@ constexpr auto agenda_interval = 1s;
 constexpr auto maintainer_delay = 2 * agenda_interval;
 constexpr auto sweep_interval = 5s;
 constexpr auto pruning_interval = 10s;
-constexpr std::string_view storing_rules = "store the worker's dead letters and death hooks";
+constexpr auto hook_check_interval = 10s;
 
 std::optional<sql::SweepPosition> sweep_position_in(const db::Result& agenda) {
     const auto swept_us = as_integer(agenda.at(0, 4));
@@ -47,6 +47,7 @@ Resolver::Resolver(
       callbacks_(std::move(callbacks)),
       next_promise_check_(poll),
       agenda_(poll),
+      stored_hooks_(poll),
       resolving_(runtime, [this](Time now) { return resolve_due(now); }),
       pruning_(runtime, [this](Time now) { return prune(now); }) {}
 
@@ -70,20 +71,46 @@ bool Resolver::is_usable(Time now) try {
     return false;
 }
 
-void Resolver::declare(control::DeathRules rules, bool uses_control_tables) {
-    unstored_rules_ = std::move(rules);
-    if (!unstored_rules_.hooks.empty())
-        store_rules();
-    else if (uses_control_tables)
-        attempt(storing_rules, [&] { store_rules(); });
+void Resolver::store(DeathRules rules) {
+    rules_ = std::move(rules);
+    store_rules();
 }
 
 void Resolver::store_rules() {
+    if (has_stored_rules_ || (rules_.dead_letters.empty() && rules_.kinds_without_hook.empty()))
+        return;
+    attempt("store the worker's dead letters and death hooks", [&] {
+        const auto database = store_->database();
+        control::Schema schema(*database, store_->described().name(), 500ms);
+        if (!control::store_dead_letters(schema, rules_.dead_letters)) return;
+        if (!rules_.kinds_without_hook.empty())
+            withdraw_old_hooks(schema.read(sql::select_death_hooks(schema.statements())));
+        has_stored_rules_ = true;
+    });
+}
+
+// A process that still declared a hook when this one started may have ended since.
+void Resolver::recheck_hooks() {
+    if (rules_.kinds_without_hook.empty() || !stored_hooks_.is_due(store_->timeline().now()))
+        return;
+    attempt("withdraw the death hooks that no process declares", [&] {
+        const auto select = sql::select_death_hooks(store_->statements().control());
+        withdraw_old_hooks(Store::read_briefly(select, stored_hooks_));
+    });
+    stored_hooks_.repeat(nullptr, hook_check_interval);
+}
+
+// After a deploy has removed a hook, its stored copy would go on pushing jobs that nobody handles.
+void Resolver::withdraw_old_hooks(const db::Result& stored) {
+    std::vector<sql::HookedKind> unwanted;
+    for (const auto& [kind, hook] : control::read_death_hooks(stored)) {
+        if (rules_.kinds_without_hook.contains(kind)) unwanted.push_back(kind);
+    }
+    if (unwanted.empty()) return;
     const auto database = store_->database();
-    control::Schema schema(*database, store_->described().name(), 500ms);
-    if (unstored_rules_.store(schema)) unstored_rules_ = {};
-    if (!unstored_rules_.hooks.empty())
-        schema.require(control::TableAccess::missing, "on_death", "");
+    control::SharedState shared(
+        *database, store_->described().name(), database->lock_limits(500ms));
+    control::withdraw_death_hooks(shared, unwanted);
 }
 
 // Claims report outages and locks, so this stays silent about them.
@@ -136,7 +163,8 @@ Resolver::Time Resolver::resolve_due(Time now) {
 }
 
 bool Resolver::poll(bool checks_all_timeouts) {
-    attempt(storing_rules, [&] { store_rules(); });
+    store_rules();
+    recheck_hooks();
     std::unique_lock lock(mutex_);
     // The poll's answer may be older than the wait that has set the timer.
     const auto began = store_->now();

@@ -18,6 +18,12 @@
 
 namespace rowq::detail::workflow {
 
+// What the subscriptions of one process do when a job dies; see control/death_rules.hpp.
+struct DeathRules {
+    std::vector<sql::DeadLetter> dead_letters;
+    std::set<sql::HookedKind> kinds_without_hook;
+};
+
 // Thread safe.
 class Resolver {
 public:
@@ -30,9 +36,8 @@ public:
         const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
         std::shared_ptr<Store> store, Callbacks callbacks);
 
-    // Call before the services start. Throws Error if death hooks cannot be stored now. For the other
-    // rules, each poll tries again.
-    void declare(control::DeathRules rules, bool uses_control_tables);
+    // Call before the services start. If that fails, each poll tries again.
+    void store(DeathRules rules);
     [[nodiscard]] std::array<runtime::Service*, 2> services() { return {&resolving_, &pruning_}; }
 
     // Call after committing a wake-up. `timeout`: that of a wait that has just begun.
@@ -47,6 +52,8 @@ private:
 
     [[nodiscard]] bool is_usable(Time now);
     void store_rules();
+    void recheck_hooks();
+    void withdraw_old_hooks(const db::Result& stored); // of sql::select_death_hooks()
     // Returns false if `work` has failed.
     bool attempt(std::string_view action, const std::function<void()>& work);
     void warn_once(std::string_view action, const Error& error);
@@ -69,8 +76,9 @@ private:
     control::PolledRead next_promise_check_; // for pruning_
 
     std::mutex pass_mutex_; // held during a step; guards the next members
-    control::DeathRules unstored_rules_;
-    control::PolledRead agenda_;
+    DeathRules rules_;
+    bool has_stored_rules_ = false;
+    control::PolledRead agenda_, stored_hooks_;
     Time next_search_ = {};
     std::size_t changes_ = 0;
 

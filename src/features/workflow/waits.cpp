@@ -1,7 +1,7 @@
 #include "features/workflow/waits.hpp"
 
-#include "engine/claim/file_lock/file_lock_claims.hpp"
 #include "features/workflow/signals.hpp"
+#include "foundation/base/stable_hash.hpp"
 #include "storage/sql/workflow/job_groups.hpp"
 #include "storage/sql/workflow/waits.hpp"
 
@@ -94,7 +94,7 @@ std::string name_of_await(const Names& owners) {
     constexpr std::size_t max_readable_bytes = 80;
     if (list.size() <= max_readable_bytes) return list;
     return fmt::format(
-        "{} jobs {:x}", jobs.size(), static_cast<std::uint64_t>(claim::lock_number({list})));
+        "{} jobs {:x}", jobs.size(), static_cast<std::uint64_t>(stable_hash({list})));
 }
 
 } // namespace

@@ -246,7 +246,7 @@ void WakePass::record_endings() {
     for (const auto& [event, ids] : by_event) {
         for (auto& record :
              store_.recorder->records_of(*in_, sql_.table(), event, ids, {.now = now_})) {
-            record->run.error = reasons[record->run.job];
+            if (!record->omits_errors) record->run.error = reasons[record->run.job];
             records_.push_back(std::move(record));
         }
     }

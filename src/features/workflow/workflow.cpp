@@ -60,14 +60,11 @@ void require_deadlines(Store& store) {
 }
 
 // Broker::check() may have added the subscription before.
-void add_death_rules(
-    const consume::SubscriptionConfig& config, const control::DeathHooks& hooks,
-    control::DeathRules& rules) {
+void add_death_rules(const consume::SubscriptionConfig& config, DeathRules& rules) {
     const auto& dead_letter = config.options->dead_letter;
     if (!dead_letter.empty() &&
         std::ranges::count(rules.dead_letters, dead_letter, &sql::DeadLetter::name) == 0)
         rules.dead_letters.push_back({dead_letter, !config.table.moves_dead_letters_to_queue()});
-    rules.hooks.insert(hooks.begin(), hooks.end());
     for (const auto& kind : config.handler.kinds) {
         for (const auto& name : kind.names) {
             if (!kind.death_hook_kind) rules.kinds_without_hook.insert({config.queue, name});
@@ -80,15 +77,19 @@ public:
     explicit Workflows(BrokerCore& core) : core_(core) {}
     ~Workflows() override { connections_->detach(); }
 
+    control::DeathHooks death_hooks_of(const consume::SubscriptionConfig& config) override {
+        return workflow::death_hooks_of(*table_for(config.table).store, config);
+    }
+
     consume::Attach attach_to(const consume::SubscriptionConfig& config) override {
         auto& table = table_for(config.table);
         const auto& dead_letter = config.options->dead_letter;
         const auto context = std::make_shared<const RunContext>(RunContext{
-            table.store, table.resolver, dead_letter, death_hooks_of(*table.store, config),
+            table.store, table.resolver, dead_letter, config.death_hooks,
             bool(config.handler.call_batch),
             [connections = connections_] { return connections->reserve(); },
             std::make_shared<TestReplays>(replays_)});
-        add_death_rules(config, context->death_hooks, table.rules);
+        add_death_rules(config, table.rules);
         if (config.policies.has_deadlines()) require_deadlines(*table.store);
         return [context, policies = &config.policies](
                    Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
@@ -112,9 +113,8 @@ public:
         };
     }
 
-    void declare(bool uses_control_tables) override {
-        for (const auto& table : tables_)
-            table.second.resolver->declare(table.second.rules, uses_control_tables);
+    void store_death_rules() override {
+        for (const auto& table : tables_) table.second.resolver->store(table.second.rules);
     }
 
     void replay_after_steps(bool enabled) override { *replays_ = enabled; }
@@ -147,7 +147,7 @@ private:
     struct JobTable {
         std::shared_ptr<Store> store;
         std::shared_ptr<Resolver> resolver;
-        control::DeathRules rules;
+        DeathRules rules;
     };
 
     // Subscriptions that describe the same roles and order share one.

@@ -1,4 +1,5 @@
 // A hash of 63 bits that is the same in every process and version, so that it can be stored.
+// It is FNV-1a of the concatenated parts, then the MurmurHash3 finalizer to spread short texts over all bits.
 #pragma once
 
 #include <cstdint>

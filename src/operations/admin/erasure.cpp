@@ -142,6 +142,7 @@ public:
     Erasure(const Source& source, EraseQuery query)
         : tables_(source.open()), query_(std::move(query)) {
         check_query();
+        check_dead_letters();
         query_.ids = tables_.checked({.ids = query_.ids}).value_or(JobFilter()).ids;
         control::Schema schema(target_.database, target_.table.name());
         if (schema.locate(sql::history_table) != control::TableAccess::missing)
@@ -187,6 +188,18 @@ private:
         // A hidden job would seem to be gone, and would lose the steps that it still needs.
         if (const auto policies = own_row_security(target_); !policies.empty())
             throw tables_.invalid(policies + "; erase as a user who sees all jobs");
+    }
+
+    // A job in a table that is not searched would seem to be gone, too.
+    void check_dead_letters() {
+        for (const auto& name : tables_.omitted_dead_letters()) {
+            const auto gap = "the dead-letter table " + printable(name) + " is not searched";
+            if (target_.options.dead_letter.empty())
+                throw tables_.invalid(
+                    gap +
+                    ", because it is shared or hidden: name it with dead_letter (--dead-letter)");
+            report_.notes.push_back(gap + ": erase again with its name");
+        }
     }
 
     [[nodiscard]] std::vector<control::StoredJob> rows_of(
@@ -287,6 +300,16 @@ private:
         if (has_cut_payloads)
             report_.notes.emplace_back(
                 "the history has payloads that were cut or not kept, so the search may have missed finished jobs");
+        if (std::ranges::any_of(
+                history_settings(target_), [&](const auto& one) { return hides_jobs(one); }))
+            report_.notes.emplace_back(
+                "the history is off or keeps no contents for some queues, so the results and steps of their "
+                "finished jobs may remain: erase those jobs by their ids");
+    }
+
+    // Whether a queue's history cannot lead the query to a finished job.
+    [[nodiscard]] bool hides_jobs(const HistorySettings& queue) const {
+        return queue.enabled != true || (query_.key && queue.payload_bytes == 0);
     }
 
     // A job that still has a row keeps its traces. Without its steps, it would repeat their work.

@@ -30,9 +30,11 @@ std::string fingerprint_of_row(std::span<const Value> row) {
 
 class ErrorGrouping {
 public:
-    explicit ErrorGrouping(const JobTables& tables) : tables_(tables) {}
+    // With `since`, leaves out the jobs that are not known to have failed from then on.
+    explicit ErrorGrouping(const JobTables& tables, std::optional<Timestamp> since = {})
+        : tables_(tables), since_(since) {}
 
-    // The filter's state is dead or retrying.
+    // The filter's state is retrying, dead or expired. Expired jobs count as dead.
     void add(const sql::JobView& view, const JobFilter& filter) {
         for (const auto& scan : sql::choose_scans(view, filter.state, filter.queue)) {
             const auto coverage = cover_scan(tables_, view, scan);
@@ -111,16 +113,18 @@ private:
             if (std::holds_alternative<Null>(row[failure_error])) continue;
             const auto fingerprint = fingerprint_of_row(row);
             if (filter.fingerprint && filter.fingerprint != fingerprint) continue;
+            auto time = parse_timestamp(as_text(row[failure_time]).value_or(""));
+            const Role ended = view.t.has(Role::failed_at) ? Role::failed_at : Role::processed_at;
+            if (!time) time = view.t.table.time(ended).decode(row[failure_failed_at]);
+            if (time < since_) continue;
+
             ErrorGroup& group = groups_[fingerprint];
-            ++(filter.state == JobState::dead ? group.dead : group.retrying).value;
+            ++(filter.state == JobState::retrying ? group.retrying : group.dead).value;
             const auto queue = as_text(row[failure_queue]).value_or("");
             if (!queue.empty() && group.queues.size() < max_group_queues &&
                 std::ranges::count(group.queues, queue) == 0)
                 group.queues.push_back(queue);
 
-            auto time = parse_timestamp(as_text(row[failure_time]).value_or(""));
-            const Role ended = view.t.has(Role::failed_at) ? Role::failed_at : Role::processed_at;
-            if (!time) time = view.t.table.time(ended).decode(row[failure_failed_at]);
             if (time && (!group.first_seen || time < group.first_seen)) group.first_seen = time;
             if (group.example && time <= group.last_seen) continue;
             group.last_seen = std::max(group.last_seen, time);
@@ -132,6 +136,7 @@ private:
     }
 
     const JobTables& tables_;
+    const std::optional<Timestamp> since_;
     std::map<std::string, ErrorGroup> groups_; // each `summary` is still the whole error
     std::set<std::optional<JobState>> sampled_;
 };
@@ -151,6 +156,17 @@ std::vector<ErrorGroup> error_groups(const JobTables& tables, const JobFilter& f
         for (const auto& view : tables.views()) grouping.add(view, *checked);
     }
     return std::move(grouping).newest_first();
+}
+
+std::int64_t count_expired_jobs(
+    const JobTables& tables, const std::string& queue, Timestamp since) {
+    JobFilter filter{.state = JobState::expired};
+    if (tables.target().table.has(Role::queue)) filter.queue = queue;
+    ErrorGrouping grouping(tables, since);
+    grouping.add(tables.views().front(), filter);
+    std::int64_t count = 0;
+    for (const auto& group : std::move(grouping).newest_first()) count += group.dead.value;
+    return count;
 }
 
 std::set<Id> ids_with_fingerprint(

@@ -12,6 +12,10 @@ namespace rowq::detail::admin {
 [[nodiscard]] std::vector<ErrorGroup> error_groups(
     const JobTables& tables, const JobFilter& filter);
 
+// Counts a queue's jobs that have expired from `since` on. On a large table, reads only the newest failures.
+[[nodiscard]] std::int64_t count_expired_jobs(
+    const JobTables& tables, const std::string& queue, Timestamp since);
+
 // Returns those of `ids` that have the fingerprint. Reads in `transaction` unless that is null.
 [[nodiscard]] std::set<Id> ids_with_fingerprint(
     const JobTables& tables, const sql::JobView& view, std::span<const Id> ids,

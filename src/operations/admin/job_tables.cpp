@@ -101,14 +101,19 @@ void JobTables::add_stored_dead_letters() {
     for (const auto& one :
          control::read_dead_letters(read(sql::select_dead_letters(schema.statements())))) {
         if (has_queues && !one.is_table) views_.front().dead_letter_queues.insert(one.name);
-        if (has_queues || !one.is_table || one.is_shared || !target_.options.dead_letter.empty())
-            continue;
+        const auto& named = target_.options.dead_letter;
+        if (has_queues || !one.is_table || one.name == named) continue;
         try {
             static_cast<void>(read(sql::select_no_stored_jobs(target_.table_sql(), one.name)));
-            add_dead_letter_table(one.name);
+            if (one.is_shared || !named.empty())
+                omitted_dead_letters_.push_back(one.name);
+            else
+                add_dead_letter_table(one.name);
         } catch (const Error& error) {
-            if (!control::is_unavailable(error))
-                throw; // it was dropped, or is hidden from this user
+            if (!control::is_unavailable(error)) throw;
+            // Otherwise the table has been dropped.
+            if (error.cause() == ErrorCause::permission_denied)
+                omitted_dead_letters_.push_back(one.name);
         }
     }
 }

@@ -57,6 +57,10 @@ public:
     [[nodiscard]] std::span<const sql::JobView> dead_letter_tables() const noexcept {
         return std::span(views_).subspan(1);
     }
+    // The stored dead-letter tables that views() lacks: they are shared or hidden, or the options name another.
+    [[nodiscard]] const std::vector<std::string>& omitted_dead_letters() const noexcept {
+        return omitted_dead_letters_;
+    }
 
     // Returns the filter with its ids canonical, sorted and distinct. Empty if it names only ids
     // that no job can have. Throws `invalid_config` if the table cannot be filtered like that.
@@ -79,6 +83,7 @@ private:
     LiveState live_;
     std::deque<std::pair<TableSpec, sql::Catalog>> dead_letter_tables_;
     std::vector<sql::JobView> views_; // refer to the members above
+    std::vector<std::string> omitted_dead_letters_;
 };
 
 // See TableInfo::read_only_reason. A worker cannot report this itself.

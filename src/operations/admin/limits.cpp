@@ -35,7 +35,8 @@ std::optional<ReachedLimit> if_reached(const Limit& limit, const admission::Limi
         reached.slots_in_use = row.usage.slots();
     if (limit.rate) {
         const admission::TokenBucket bucket(*limit.rate, row.usage.refilled_at, row.now);
-        if (bucket.tokens() == 0) reached.next_token = bucket.time_of(1);
+        // Workers wait for a batch of tokens, so the bucket of a high rate is hardly ever empty.
+        if (bucket.tokens() < bucket.batch()) reached.next_token = bucket.time_of(bucket.batch());
     }
     if (!reached.slots_in_use && !reached.next_token) return std::nullopt;
     return reached;

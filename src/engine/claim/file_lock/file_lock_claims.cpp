@@ -267,12 +267,12 @@ std::string folded(std::string_view group) {
 std::uint64_t FileLockClaims::number_of(const ClaimedRow& candidate) const {
     if (queue_.table.strategy() == ClaimStrategy::advisory) return key_lock_number(candidate.key);
     if (queue_.table.ordered_by_key())
-        return lock_number(
+        return stable_hash(
             {"key:", table_, "\n", folded(queue_.name), "\n",
              folded(candidate.content.partition_key.value_or(""))});
     if (queue_.table.fifo()) {
         const auto& group = queue_.name.empty() ? candidate.content.queue : queue_.name;
-        return lock_number({"group:", table_, "\n", folded(group)});
+        return stable_hash({"group:", table_, "\n", folded(group)});
     }
     return row_number_of(candidate);
 }
@@ -404,14 +404,10 @@ std::unique_ptr<Claims> file_lock_claims(const ClaimContext& context) {
     return std::make_unique<FileLockClaims>(context);
 }
 
-std::uint64_t key_lock_number(std::string_view key) noexcept { return lock_number({"key:", key}); }
+std::uint64_t key_lock_number(std::string_view key) noexcept { return stable_hash({"key:", key}); }
 
 std::uint64_t row_lock_number(std::string_view table, const Id& id) {
-    return lock_number({"row:", table, "\n", rowq::to_string(id)});
-}
-
-std::uint64_t lock_number(std::initializer_list<std::string_view> text) noexcept {
-    return stable_hash(text);
+    return stable_hash({"row:", table, "\n", rowq::to_string(id)});
 }
 
 } // namespace rowq::detail::claim

@@ -4,6 +4,7 @@
 #include "engine/control/registration.hpp"
 #include "foundation/runtime/deadline.hpp"
 #include "operations/admin/doctor/examination.hpp"
+#include "operations/admin/error_groups.hpp"
 #include "operations/admin/explain/explain.hpp"
 #include "operations/admin/explain/run_rules.hpp"
 #include "operations/admin/history.hpp"
@@ -110,16 +111,20 @@ private:
         }
     }
 
-    // Where the history is off, the workers' counters still tell how many jobs have died lately.
+    // Where the history is off, the workers' counters still tell how many jobs have died lately. They omit
+    // expired jobs, which no worker need have claimed, so those are counted by their rows.
     void check_unrecorded_queues() {
         const auto settings = recorder_for(tables_.target())->settings();
         auto shared = require_shared_state(exam_.database(), tables_.target().table, "");
         for (const auto& queue : exam_.stats().queues) {
-            const bool may_have_deaths = queue.dead.value > 0 || queue.workers > 0U;
+            const bool may_have_deaths =
+                queue.dead.value > 0 || queue.expired.value > 0 || queue.workers > 0U;
             if (!may_have_deaths || settings.of(queue.queue).enabled == true) continue;
+            const auto since = rules_.now - problem_memory;
             Endings endings;
-            for (const auto& [minute, counted] :
-                 shared.counters(queue.queue, rules_.now - problem_memory)) {
+            if (queue.expired.value > 0)
+                endings.expired = count_expired_jobs(tables_, queue.queue, since);
+            for (const auto& [minute, counted] : shared.counters(queue.queue, since)) {
                 endings.done += counted.succeeded + counted.dropped;
                 endings.dead += counted.dead;
             }

@@ -123,7 +123,6 @@ struct QueuePulse {
     }
 
     bool has_workers = false;
-    bool has_free_worker = false;
     RecentOutcomes outcomes;
     bool all_failing = true; // the latest attempt of each worker
     std::optional<LiveState::Running> longest_running;
@@ -131,7 +130,6 @@ struct QueuePulse {
 private:
     void add(const WorkerInfo& worker, const WorkerSubscription& subscription) {
         has_workers = true;
-        has_free_worker |= subscription.busy < subscription.workers;
         const auto& own = subscription.outcomes;
         outcomes.succeeded_at = std::max(outcomes.succeeded_at, own.succeeded_at);
         outcomes.longest_run = std::max(outcomes.longest_run, own.longest_run);
@@ -189,10 +187,8 @@ public:
         // Heartbeats lag, so a job that has just started may still look due. Whatever seems overdue is
         // therefore looked at again when the next heartbeats are in.
         if (!earlier.empty() || lease) {
-            note_reached_limits();
-            runtime::pause(std::chrono::milliseconds(control::sync_interval) * 3 / 2);
+            watch_limits(std::chrono::milliseconds(control::sync_interval) * 3 / 2);
             refresh();
-            note_reached_limits();
             check_ages(earlier);
         }
         if (lease && lease == unreported_lease())
@@ -234,15 +230,25 @@ private:
         return pulse.outcomes.succeeded_at > horizon(pulse);
     }
 
-    // A high limit is reached only for a moment at a time. It then shows by the workers that it leaves free.
-    void note_reached_limits() try {
-        for (const auto& status : list_limits(exam_.database(), tables_->target().table)) {
-            const QueuePulse pulse(live(), status.limit.queue);
-            if (status.reached > 0 || (pulse.has_free_worker && finishes_jobs(pulse)))
-                limited_queues_.insert(status.limit.queue);
+    // A limit has room again for a moment whenever a job ends or a token arrives. So it counts as
+    // reached if any of several readings finds it so.
+    void watch_limits(std::chrono::milliseconds duration) {
+        constexpr int readings = 15;
+        const auto deadline = runtime::Deadline::after(duration);
+        for (bool has_limits = true; !deadline.has_passed(); runtime::pause(duration / readings))
+            has_limits = has_limits && note_reached_limits();
+    }
+
+    // Returns false if the table has no limits that this user can read.
+    bool note_reached_limits() try {
+        const auto limits = list_limits(exam_.database(), tables_->target().table);
+        for (const auto& status : limits) {
+            if (status.reached > 0) limited_queues_.insert(status.limit.queue);
         }
+        return !limits.empty();
     } catch (const Error& error) {
         if (!control::is_unavailable(error)) throw;
+        return false;
     }
 
     [[nodiscard]] std::vector<JobInfo> some_jobs(const JobFilter& filter, std::size_t limit) const {

@@ -274,7 +274,7 @@ void check_declarations(Examination& exam) {
             exam.add_example(
                 {"declarations_differ",
                  Severity::info,
-                 "live processes disagree on a limit or a schedule, and the one that has started last wins",
+                 "live processes disagree on a limit, a schedule or a death hook, and the one that has started last wins",
                  {{"declaration", subject},
                   {"winner", winner},
                   {"others", sql::joined(names, ", ")}},

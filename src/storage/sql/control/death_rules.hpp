@@ -33,10 +33,13 @@ struct DeathHook {
 [[nodiscard]] std::string select_dead_letters(const ControlSql& control);
 [[nodiscard]] std::string add_dead_letter(const ControlSql& control, const DeadLetter& added);
 
-// Selects the members of each HookedKind and its DeathHook. The columns are the lines of one text.
+// Selects the members of each HookedKind and its DeathHook, unless that has been withdrawn. The columns
+// are the lines of one text.
 [[nodiscard]] std::string select_death_hooks(const ControlSql& control);
 [[nodiscard]] std::string set_death_hook(
-    const ControlSql& control, const HookedKind& of, const DeathHook& hook);
-[[nodiscard]] std::string remove_death_hook(const ControlSql& control, const HookedKind& of);
+    const ControlSql& control, const HookedKind& of, const DeathHook& hook,
+    std::string_view digest);
+// Keeps the row, so that a process which still declares the hook notices and stores it again.
+[[nodiscard]] std::string withdraw_death_hook(const ControlSql& control, const HookedKind& of);
 
 } // namespace rowq::detail::sql

@@ -181,6 +181,7 @@ std::vector<TableDefinition> workflow_tables(const ControlTypes& t) {
          "table_name"}};
 }
 
+// A death hook with an empty declaration has been withdrawn.
 std::vector<TableDefinition> death_rule_tables(const ControlTypes& t) {
     return {
         {dead_letters_table,
@@ -188,7 +189,8 @@ std::vector<TableDefinition> death_rule_tables(const ControlTypes& t) {
          "table_name, name, is_table"},
         {death_hooks_table,
          {t.table_name, "queue" + t.key + " NOT NULL", "kind" + t.key + " NOT NULL",
-          "hook_kind text NOT NULL", "hook_queue text NOT NULL", "copied_columns text NOT NULL"},
+          "hook_kind text NOT NULL", "hook_queue text NOT NULL", "copied_columns text NOT NULL",
+          "declaration text NOT NULL"},
          "table_name, queue, kind"}};
 }
 
@@ -283,6 +285,14 @@ std::string select_tables_with_waiting_jobs(const ControlSql& control) {
 
 std::string select_any_row(const ControlSql& control, std::string_view table) {
     return "SELECT 1 FROM " + control.qualified(table) + " LIMIT 1";
+}
+
+std::string lock_tables(const ControlSql& control, std::span<const std::string> tables) {
+    if (control.kind() == db::Kind::sqlite) return "SELECT 1"; // every write has the only lock
+    std::vector<std::string> names;
+    for (const auto& table : tables)
+        names.push_back(control.qualified(table) + (control.is_mysql() ? " WRITE" : ""));
+    return (control.is_mysql() ? "LOCK TABLES " : "LOCK TABLE ") + joined(names, ", ");
 }
 
 std::string drop_table(const ControlSql& control, std::string_view table) {

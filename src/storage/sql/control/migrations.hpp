@@ -42,6 +42,10 @@ struct Migration {
 [[nodiscard]] std::string select_tables_with_waiting_jobs(const ControlSql& control);
 
 [[nodiscard]] std::string select_any_row(const ControlSql& control, std::string_view table);
+// Waits for the transactions that use the tables, and keeps out all others until the session's transaction ends.
+// On MySQL, the lock lasts until the session ends.
+[[nodiscard]] std::string lock_tables(
+    const ControlSql& control, std::span<const std::string> tables);
 [[nodiscard]] std::string drop_table(const ControlSql& control, std::string_view table);
 // PostgreSQL only: drops the function of postgres_notify_trigger_ddl(), with its triggers.
 [[nodiscard]] std::string drop_notify_function(const ControlSql& control);

@@ -22,6 +22,7 @@ public:
             fmt::arg("history_settings", control_.qualified(history_settings_table)),
             fmt::arg("limits", control_.qualified(limits_table)),
             fmt::arg("schedules", control_.qualified(schedules_table)),
+            fmt::arg("death_hooks", control_.qualified(death_hooks_table)),
             fmt::arg("workers", control_.qualified(workers_table)),
             fmt::arg("counters", control_.qualified(counters_table)),
             fmt::arg("table", control_.job_table_key()),
@@ -81,11 +82,14 @@ SharedStateSql::SharedStateSql(const ControlSql& control) {
         "INSERT INTO {history_settings} (table_name, queue, settings) VALUES ({table}, {1}, {2})" +
         control.on_duplicate("table_name, queue", "settings = {2}"));
     const std::string if_declared = " WHERE table_name = {table} AND declaration IS NOT NULL";
+    const std::string hooked_kind =
+        control.is_mysql() ? "concat(queue, ':', kind)" : "queue || ':' || kind";
     select_declarations = query(
         "SELECT CASE WHEN per_partition_key = 0 THEN 'limit' ELSE 'key-limit' END, queue, declaration"
         " FROM {limits}" +
         if_declared + " UNION ALL SELECT 'schedule', name, declaration FROM {schedules}" +
-        if_declared);
+        if_declared + " UNION ALL SELECT 'death-hook', " + hooked_kind +
+        ", declaration FROM {death_hooks}" + if_declared);
     select_now = query("SELECT {now}");
 
     insert_lease = query(

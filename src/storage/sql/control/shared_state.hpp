@@ -37,7 +37,7 @@ struct SharedStateSql {
     db::Query prune_pauses;        // those that ended long ago
 
     db::Query upsert_history_settings; // (queue, settings)
-    // -> "schedule", "limit" or "key-limit"; its name or queue; declaration. Omits an operator's settings.
+    // -> a subject's parts before and after its first colon; declaration. Omits an operator's settings.
     db::Query select_declarations;
     db::Query select_now; // -> the time
 

@@ -1,5 +1,6 @@
 // rowq uninstall: drops rowq's own tables.
 #include "commands/setup_options.hpp"
+#include "table_lookup.hpp"
 
 #include <rowq/text.hpp>
 
@@ -35,7 +36,9 @@ void report_uninstall(const GlobalOptions& globals, bool dry_run, const Uninstal
 }
 
 void run_uninstall(const GlobalOptions& globals, const UninstallCommand& command) {
-    auto broker = command.ddl.open(globals);
+    auto existing = globals;
+    existing.db = without_file_creation(globals.db);
+    auto broker = command.ddl.open(existing);
     const auto result = uninstall(
         broker, {globals.table, command.ddl.lock_timeout, command.dry_run, command.discard_jobs});
     report_uninstall(globals, command.dry_run, result);

@@ -213,6 +213,29 @@ TEST_P(ControlTables, uninstall_does_not_drop_a_push_that_commits_while_it_waits
     check(drain, 0, "1 done");
 }
 
+using UninstallOnPostgres = ControlTables;
+ROWQ_CASES(UninstallOnPostgres, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(UninstallOnPostgres, drops_all_tables_or_none) {
+    session().run("CREATE VIEW report AS SELECT * FROM rowq_history");
+    check("rowq uninstall", 1, "rowq_history");
+    check("rowq push x && " + drain, 0, "1 done");
+}
+
+TEST_P(UninstallOnPostgres, does_not_take_hidden_jobs_for_none) {
+    check("rowq push x");
+    const auto owner = session().one("SELECT current_database()") + "_owner";
+    session().run("CREATE ROLE " + owner);
+    for (const auto& table :
+         session().column("SELECT tablename FROM pg_tables WHERE tablename LIKE 'rowq%'"))
+        session().run("ALTER TABLE " + table + " OWNER TO " + owner);
+    session().run("ALTER TABLE rowq_jobs ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY");
+    check("rowq --db \"$ROWQ_DB&options=-crole%3D" + owner + "\" uninstall", 1, "--discard-jobs");
+    session().run("DROP OWNED BY " + owner + "; DROP ROLE " + owner);
+}
+
 TEST_P(ControlTables, a_fifo_worker_and_a_plain_one_do_not_share_a_job) {
     const auto worker = start(
         "seq 2 | rowq push --lines && exec " +

@@ -143,7 +143,7 @@ TEST_P(Erasing, takes_several_batches_and_says_what_it_could_not_search) {
     admin->cancel(push(bob));
     const auto report = admin->erase({.search = ada});
     EXPECT_EQ(report.erased.size(), 210U);
-    EXPECT_EQ(report.notes.size(), 1U);
+    EXPECT_EQ(report.notes.size(), 2U) << "on cut payloads and on deleted jobs";
     EXPECT_EQ(places_of(ada), nowhere);
     EXPECT_THROW(admin->erase({}), Error);
     EXPECT_THROW(admin->erase({.search = ""}), Error);

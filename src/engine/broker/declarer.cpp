@@ -128,7 +128,8 @@ void Declarer::declare(bool runs_schedules, std::chrono::milliseconds age) try {
             warn(fmt::format(
                 "an operator's setting overrides this process's declaration of {}: end that with \"rowq {}\"",
                 printable(subject),
-                declared_.limits.contains(subject) ? "limit --delete" : "schedule delete"));
+                declared_.limits.contains(subject) ? "limit --delete --queue QUEUE"
+                                                   : "schedule delete NAME"));
     }
 } catch (const Error& error) {
     throw error.at(declared_.table.name(), "");

@@ -167,7 +167,7 @@ std::vector<std::string> migration_sql(const Schema& schema) {
     return all;
 }
 
-// Any table may be gone already, after a call that was interrupted.
+// Any table may be gone already, because MySQL commits each drop by itself.
 UninstallResult uninstall(Schema& schema, const UninstallOptions& options) {
     const auto refuse = [](const std::string& reason) {
         throw Error(ErrorCode::invalid_config, "cannot uninstall rowq, because " + reason);
@@ -185,29 +185,25 @@ UninstallResult uninstall(Schema& schema, const UninstallOptions& options) {
         result.dropped.emplace_back(default_job_table);
         std::erase(result.kept, default_job_table);
     }
-    auto with_jobs = result.dropped;
-    if (tables.contains(sql::waits_table)) with_jobs.emplace_back(sql::waits_table);
     for (const auto name : sql::control_tables) {
         if (tables.contains(name)) result.dropped.emplace_back(name);
     }
-    if (options.dry_run || options.discard_jobs) {
+    if (options.dry_run) {
         result.losing_jobs = tables_losing_jobs(
-            statements, with_jobs, [&](const std::string& select) { return schema.read(select); });
-        if (options.dry_run) return result;
-    } else if (!with_jobs.empty()) {
-        // Without the lock, a push could commit between the check and the drop.
-        schema.with_locked_tables(with_jobs, [&](const Schema::Run& run) {
-            if (const auto losing = tables_losing_jobs(statements, with_jobs, run); !losing.empty())
-                refuse(fmt::format(
-                    "jobs of the table {} would be deleted or never wake: finish or delete them "
-                    "first, or agree with discard_jobs (--discard-jobs)",
-                    printable(losing.front())));
-            for (const auto& name : with_jobs) run(sql::drop_table(statements, name));
-        });
+            statements, result.dropped, [&](const std::string& text) { return schema.read(text); });
+        return result;
     }
-    for (const auto& name : result.dropped) schema.alter(sql::drop_table(statements, name));
-    if (statements.kind() == db::Kind::postgres)
-        schema.alter(sql::drop_notify_function(statements));
+    // Without the lock, a push could commit between the check and the drop.
+    schema.with_locked_tables(result.dropped, [&](const Schema::Run& run) {
+        result.losing_jobs = tables_losing_jobs(statements, result.dropped, run);
+        if (!result.losing_jobs.empty() && !options.discard_jobs)
+            refuse(fmt::format(
+                "the table {} has jobs that would be deleted or never wake, or row-level security may "
+                "hide some: finish or delete them first, or agree with discard_jobs (--discard-jobs)",
+                printable(result.losing_jobs.front())));
+        for (const auto& name : result.dropped) run(sql::drop_table(statements, name));
+        if (statements.kind() == db::Kind::postgres) run(sql::drop_notify_function(statements));
+    });
     return result;
 }
 

@@ -149,7 +149,9 @@ void Schema::with_locked_tables(
             const db::Query query(statement);
             return std::move(in.run(std::array{db::make_call(query)}).back());
         };
-        run(sql::lock_tables(statements_, tables));
+        // On SQLite, a write transaction has the only lock there is.
+        if (!tables.empty() && database_.kind() != db::Kind::sqlite)
+            run(sql::lock_tables(statements_, tables));
         work(run);
         return in.finish({});
     };

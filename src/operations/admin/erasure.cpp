@@ -181,10 +181,9 @@ private:
                     "a key or a search must be UTF-8 text without zero bytes, and not empty");
         }
         if (query_.key && !table.keyed() && !table.has(Role::unique_key))
-            throw tables_.invalid(
-                "the table has no partition key or unique key: erase by ids or by a search");
+            throw tables_.invalid("the table has no partition key or unique key: erase by ids");
         if (query_.search && !table.has(Role::payload))
-            throw tables_.invalid("the table has no payload column: erase by ids or by a key");
+            throw tables_.invalid("the table has no payload column: erase by ids");
         // A hidden job would seem to be gone, and would lose the steps that it still needs.
         if (const auto policies = own_row_security(target_); !policies.empty())
             throw tables_.invalid(policies + "; erase as a user who sees all jobs");
@@ -270,9 +269,13 @@ private:
                 jobs.push_back({next->first, next->second});
             erase_if_gone(std::move(jobs));
         }
-        if (!query_.key || query_.dry_run) return;
+        if (!query_.key) return;
         const auto changes = traces_->plan_windows_of(*query_.key, read_);
-        if (!changes.empty()) target_.database.write(claim::effect_calls(changes));
+        if (changes.empty()) return;
+        if (!query_.dry_run) target_.database.write(claim::effect_calls(changes));
+        if (erased_.empty())
+            report_.notes.emplace_back(
+                "the key has a deduplication window, which an erasure removes");
     }
 
     void search_history(std::set<std::pair<Id, std::string>>& found) {
@@ -305,6 +308,11 @@ private:
             report_.notes.emplace_back(
                 "the history is off or keeps no contents for some queues, so the results and steps of their "
                 "finished jobs may remain: erase those jobs by their ids");
+        const RunQuery deletions{.filter = {.outcomes = {RunOutcome::deleted}}, .limit = 1};
+        if (!read_history(target_, deletions).runs.empty())
+            report_.notes.emplace_back(
+                "the history has deleted jobs, which no key or search finds, so their steps and signals may "
+                "remain: erase those jobs by their ids");
     }
 
     // Whether a queue's history cannot lead the query to a finished job.

@@ -6,6 +6,7 @@
 #include "operations/admin/job_tables.hpp"
 #include "operations/admin/workflows.hpp"
 
+#include <rowq/text.hpp>
 #include <rowq/text_publisher.hpp>
 
 #include <fmt/format.h>
@@ -255,8 +256,10 @@ PushResult push_again(Broker& broker, const AnyTable& table, const RunRecord& ru
     if (run.payload_truncated)
         detail::admin::reject_history_call(
             described,
-            "the history does not have the job's whole payload: push the job yourself, and raise the "
-            "history's payload limit for later jobs");
+            fmt::format(
+                "the history does not have the whole payload of job {}: push the job yourself, and raise "
+                "the history's payload limit for later jobs",
+                printable(to_string(run.job))));
     const auto target = detail::admin::Source(broker, described, {}).open();
     for (const auto& column : target.catalog.columns) {
         if (detail::admin::is_reproduced(column, target.table, run)) continue;

@@ -26,6 +26,9 @@ public:
         check_unrecorded_queues();
         const auto newest = read({.since = since_}, newest_records);
         if (newest.empty()) return;
+        for (const auto& run :
+             read({.outcomes = {redriven, deleted}, .since = since_}, newest_records))
+            handled_at_.try_emplace(run.job, run.ended_at);
         for (auto& finding : rules_.judge_hosts(newest)) {
             bad_hosts_.insert(fact_of(finding.evidence, "host"));
             exam_.add_example(std::move(finding));
@@ -60,10 +63,17 @@ private:
         return finding.has_value();
     }
 
+    // Whether an operator has redriven or deleted the job since. If the job was in a dead-letter queue, that
+    // action's record belongs to that queue, and not to the queue of the run.
+    [[nodiscard]] bool is_handled(const RunRecord& run) const {
+        const auto found = handled_at_.find(run.job);
+        return found != handled_at_.end() && found->second > run.ended_at;
+    }
+
     // An old problem still matters while its job is going to run again.
     [[nodiscard]] bool still_matters(const RunRecord& latest) const {
         if (latest.outcome == RunOutcome::dead)
-            return latest.ended_at > rules_.now - problem_memory;
+            return latest.ended_at > rules_.now - problem_memory && !is_handled(latest);
         const auto job = find_job_summary(tables_, latest.job);
         return job && !is_finished(job->state);
     }
@@ -102,11 +112,12 @@ private:
             if (!run.kind.empty()) subjects.emplace(run.queue, run.kind);
         }
         for (const auto& [queue, kind] : subjects) {
-            const auto runs = read(
+            auto runs = read(
                 {.queue = queue,
                  .kind = kind,
                  .outcomes = {succeeded, dropped, dead, expired, redriven, deleted},
                  .since = since_});
+            std::erase_if(runs, [&](const RunRecord& run) { return is_handled(run); });
             report_endings(rules_.judge_endings(runs), queue, kind.value_or(""));
         }
     }
@@ -162,6 +173,7 @@ private:
     const RunRules rules_{tables_.target().now, exam_.options()};
     const Timestamp since_ = rules_.now - std::chrono::days(1);
     const runtime::Deadline deadline_ = runtime::Deadline::after(max_time);
+    std::map<Id, Timestamp> handled_at_;                  // see is_handled()
     std::set<std::string> bad_hosts_;                     // their runs say nothing about a kind
     std::set<std::pair<std::string, std::string>> kinds_; // with their queues
 };

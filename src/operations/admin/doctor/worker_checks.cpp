@@ -285,7 +285,7 @@ void check_declarations(Examination& exam) {
                  Severity::info,
                  "a declared limit or schedule does not apply, because an operator has overridden it or its row is gone",
                  {{"declaration", subject}, {"declared by", winner}},
-                 "to end an override, run \"rowq limit --delete\" or \"rowq schedule delete\""});
+                 "to end an override, run \"rowq limit --delete\" with the limit's --queue, or \"rowq schedule delete NAME\""});
     }
 }
 

@@ -284,11 +284,14 @@ std::string select_tables_with_waiting_jobs(const ControlSql& control) {
 }
 
 std::string select_any_row(const ControlSql& control, std::string_view table) {
-    return "SELECT 1 FROM " + control.qualified(table) + " LIMIT 1";
+    const auto name = control.qualified(table);
+    auto select = "SELECT 1 FROM " + name + " LIMIT 1";
+    if (control.kind() != db::Kind::postgres) return select;
+    return fmt::format(
+        "({}) UNION ALL SELECT 1 WHERE row_security_active({})", select, literal(name));
 }
 
 std::string lock_tables(const ControlSql& control, std::span<const std::string> tables) {
-    if (control.kind() == db::Kind::sqlite) return "SELECT 1"; // every write has the only lock
     std::vector<std::string> names;
     for (const auto& table : tables)
         names.push_back(control.qualified(table) + (control.is_mysql() ? " WRITE" : ""));

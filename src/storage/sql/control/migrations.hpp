@@ -41,9 +41,10 @@ struct Migration {
 // Selects the name of each job table that has jobs which only the control tables can wake.
 [[nodiscard]] std::string select_tables_with_waiting_jobs(const ControlSql& control);
 
+// Selects a row unless the table is known to be empty. Under row-level security, it may have hidden rows.
 [[nodiscard]] std::string select_any_row(const ControlSql& control, std::string_view table);
 // Waits for the transactions that use the tables, and keeps out all others until the session's transaction ends.
-// On MySQL, the lock lasts until the session ends.
+// On MySQL, the lock lasts until the session ends. Not for SQLite.
 [[nodiscard]] std::string lock_tables(
     const ControlSql& control, std::span<const std::string> tables);
 [[nodiscard]] std::string drop_table(const ControlSql& control, std::string_view table);

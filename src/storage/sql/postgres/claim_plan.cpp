@@ -321,7 +321,14 @@ Statement claim_leases(const TableSql& t, SelectDue select) {
         selected += ", " + t.lease_expired().expression + " AS rowq_expired";
         columns.push_back({"rowq_expired", Output::lease_expired});
     }
+    // Citus allows only immutable functions in RETURNING, so the outer query computes the incarnation.
+    const auto incarnation = static_cast<std::size_t>(
+        std::ranges::find(columns, Output::incarnation, &ResultColumn::output) - columns.begin());
+    const bool has_incarnation = incarnation < columns.size();
+    if (has_incarnation) columns[incarnation].expression = t.column(Role::created_at);
     const auto job = aliased(columns, &ResultColumn::expression, 'c');
+    auto results = job.each_name;
+    if (has_incarnation) results[incarnation] = t.dialect.stable_text(results[incarnation]);
     const auto order = aliased(t.sort_columns(), &TableSql::SortColumn::name, 'o');
     return t.statement(
         "WITH rowq_due AS MATERIALIZED (" +
@@ -329,8 +336,8 @@ Statement claim_leases(const TableSql& t, SelectDue select) {
             t.name + " SET " + t.set_lease() + " FROM " + postgres_lookup_list("rowq_due") +
             where(
                 {t.in_shard, t.id + postgres_is_listed, postgres_require_unique_id(t, "rowq_id")}) +
-            " RETURNING " + job.definitions + ", " + order.definitions + ") SELECT " + job.names +
-            " FROM rowq_taken ORDER BY " + t.claim_order(order.each_name),
+            " RETURNING " + job.definitions + ", " + order.definitions + ") SELECT " +
+            joined(results, ", ") + " FROM rowq_taken ORDER BY " + t.claim_order(order.each_name),
         outputs(columns));
 }
 

@@ -426,6 +426,10 @@ TEST_P(Shards, admin_sees_and_changes_all) {
     EXPECT_EQ(admin.cancel_all({.queue = "q"}), 38);
     EXPECT_EQ(admin.purge(0ms, {.state = JobState::cancelled}), 38);
     EXPECT_EQ(admin.delete_all({.queue = "other", .search = "5"}), 1);
+    Publisher<std::string>(broker, jobs(), "other").push("x", {.partition_key = "ada"});
+    EXPECT_EQ(admin.erase({.key = "ada"}).erased.size(), 1U);
+    session().run("UPDATE jobs SET payload = 'Ada' WHERE queue = 'other'");
+    EXPECT_EQ(admin.erase({.search = "ada"}).erased.size(), 4U);
     for (const auto& finding : admin.doctor().findings)
         EXPECT_NE(finding.severity, Severity::error) << finding.message;
 }

@@ -92,6 +92,21 @@ TEST_P(Golden, placeholders_match_parameters) {
     }
 }
 
+// The tests on a real Citus do not run in CI. Citus refuses a function that is not immutable there.
+TEST(LeaseClaimOnPostgres, computes_the_incarnation_outside_of_returning) {
+    const detail::TableSpec table(detail::Access::description(
+        rowq::table("jobs").id("id").locked_until("locked_until").created_at("created_at")));
+    const auto plan = detail::sql::dialect_for(Server::postgres).plan(table, {}, "");
+    int claims = 0;
+    for (const auto& [event, statement] : named_statements(plan)) {
+        const std::string text(statement.text());
+        if (text.find("rowq_taken") == std::string::npos) continue;
+        ++claims;
+        EXPECT_GT(text.find("record_send"), text.rfind(") SELECT ")) << text;
+    }
+    EXPECT_GT(claims, 0);
+}
+
 class GoldenTables : public testing::TestWithParam<Server> {};
 INSTANTIATE_TEST_SUITE_P(
     Servers, GoldenTables, testing::Values(Server::postgres, Server::sqlite, Server::mysql),

@@ -311,7 +311,7 @@ private:
         const bool is_due = found.job && sql::base_state(found.job->state) == JobState::due;
         const bool has_started = !is_due && first.code != "invalid_time";
         const bool is_starting =
-            has_moved && has_code(first, {"running", "row_locked", "ready", "unknown"});
+            has_moved && has_code(first, {"running", "row_locked", "key_held", "ready", "unknown"});
         if (has_started || is_starting)
             return {
                 "backlog", "The queue moves, but its jobs wait long.",

@@ -172,6 +172,8 @@ BulkStatements erase_statements(const JobView& view, const EraseQuery& query) {
     auto statements = deleting(is_deletable(view, {}, {}));
     statements.find = all.find;
     statements.find_after = all.find_after;
+    // Citus refuses the functions of a search in a DELETE. An id is unique there, so it names the job.
+    if (view.t.table.sharded()) statements.change = delete_statements(view, {}, {}).change;
     statements.changes_queued_jobs = true;
     return statements;
 }

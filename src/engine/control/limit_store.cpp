@@ -140,7 +140,12 @@ void LimitStore::remove(const std::string& queue, bool per_partition_key) const 
     write({limit_call(sql_->upsert_limit, {queue, per_partition_key}, std::string())});
 }
 
-void LimitStore::prune_usage() const { write({db::make_call(sql_->prune_usage)}); }
+// On SQLite, a durable write would sync the heartbeat that shares its commit, even if it deletes nothing.
+void LimitStore::prune_usage() const {
+    auto transient = *this;
+    transient.limits_.may_be_lost = true;
+    transient.write({db::make_call(sql_->prune_usage)});
+}
 
 std::int64_t LimitStore::write(const std::vector<db::Call>& calls) const {
     return db::retry_on_conflict(

@@ -159,14 +159,19 @@ TEST_P(IdleWorker, keeps_its_handlers_thread_and_syncs_for_jobs_but_not_for_hear
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
 
-    const int before = LogSyncs::count;
     const auto last_heartbeat = [&] {
         return session().number("SELECT coalesce(max(heartbeat_ms), 0) FROM rowq_workers");
     };
     ASSERT_TRUE(eventually([&] { return last_heartbeat() > 0; }));
-    ASSERT_TRUE(
-        eventually([&, first = last_heartbeat()] { return last_heartbeat() > first + 3'000; }));
-    EXPECT_EQ(LogSyncs::count, before);
+    // A heartbeat is synced if it shares its commit with a durable write, even a claim that finds
+    // nothing. So this waits for three seconds of heartbeats that have had their commits to themselves.
+    int before = LogSyncs::count;
+    auto first = last_heartbeat();
+    ASSERT_TRUE(eventually([&] {
+        const auto last = last_heartbeat();
+        if (const int now = LogSyncs::count; std::exchange(before, now) != now) first = last;
+        return last > first + 3'000;
+    }));
 
     Publisher<std::string>(broker, table, "unread").push("durable");
     EXPECT_EQ(LogSyncs::count, before + 1);

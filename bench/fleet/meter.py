@@ -11,9 +11,9 @@ from urllib.parse import parse_qs, urlsplit
 
 
 class Database:
-    """A new database. `url` leads to it directly, and `counted_url` through a relay."""
+    """A new database. `url` leads to it directly, and `counted_url` through a relay, and then PgBouncer if `pooled`."""
 
-    def __init__(self):
+    def __init__(self, pooled=False):
         self._server = os.environ["ROWQ_TEST_POSTGRES"]
         options = {key: one[0] for key, one in parse_qs(urlsplit(self._server).query).items()}
         self._postmaster = Path(options["host"], "data/postmaster.pid").read_text().split()[0]
@@ -21,6 +21,8 @@ class Database:
         self.sql(f"CREATE DATABASE {self._name}", self._server)
         self.url = os.environ["ROWQ_TEST_POSTGRES_TCP"].rpartition("/")[0] + "/" + self._name
         self.sql("CREATE SCHEMA meter; CREATE EXTENSION pg_stat_statements SCHEMA meter")
+        if pooled:
+            options = {key: one[0] for key, one in parse_qs(urlsplit(os.environ["ROWQ_TEST_PGBOUNCER"]).query).items()}
         self.relay = Relay(f"{options['host']}/.s.PGSQL.{options['port']}")
         self.counted_url = f"postgresql://rowq@127.0.0.1:{self.relay.port}/{self._name}"
 
@@ -40,7 +42,7 @@ class Database:
         rows = self.sql(r"""
             SELECT calls, total_exec_time, regexp_replace(query, '\s+', ' ', 'g')
             FROM meter.pg_stat_statements JOIN pg_database d ON d.oid = dbid
-            WHERE datname = current_database() AND query !~ 'meter\.|pgbench|^WITH pushed'
+            WHERE datname = current_database() AND query !~ 'meter\.|pgbench|^WITH pushed|^(PREPARE|EXECUTE) pushed'
             ORDER BY calls DESC""")
         fields = (row.split("|", 2) for row in rows.splitlines())
         return [(int(calls), float(time), text) for calls, time, text in fields]

@@ -4,7 +4,9 @@ A job's payload has the time of its push and the mean duration of its handler. E
 for 0.5 to 1.5 times that mean, and then logs a line with three times: push, start and end.
 """
 
+import contextlib
 import os
+import random
 import socket
 import subprocess
 import sys
@@ -17,12 +19,13 @@ from meter import Database
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
+PYTHON = os.environ.get("ROWQ_PYTHON", ROOT / "build/python/test/bin/python")
 
 
 class System:
-    def __init__(self, queues):
+    def __init__(self, queues, pooled=False):
         self.queues = [f"q{n}" for n in range(queues)]
-        self.database = Database()
+        self.database = Database(pooled)
         self._folder = tempfile.TemporaryDirectory()
         self._runs, self._errors = (Path(self._folder.name, name) for name in ("runs", "errors"))
         self._children = []
@@ -66,8 +69,8 @@ class System:
 class Cli(System):
     """`rowq work --post`, because a command per job would take the server's processors."""
 
-    def __init__(self, queues, program, history, init=()):
-        super().__init__(queues)
+    def __init__(self, queues, program, history, init=(), pooled=False):
+        super().__init__(queues, pooled)
         self._program = program
         self.rowq("init", *init)
         if not history:
@@ -118,14 +121,36 @@ class Cli(System):
 
         threading.Thread(target=push, daemon=True).start()
 
+    def arrive_at_random(self, rate, seconds, keys=None):
+        """Inserts single jobs without a notification of its own."""
+        session = self.session()
+        payload = f"json_build_object('pushed', extract(epoch FROM now()), 'seconds', {seconds})"
+        key = f"'k' || floor(random() * {keys})" if keys else "NULL"
+        insert = f"INSERT INTO rowq_jobs (queue, kind, payload, partition_key) VALUES ('q0', 'work', {payload}, {key})"
+        session.write(f"PREPARE pushed AS {insert};\n".encode())
+
+        def push():
+            due = time.monotonic()
+            with contextlib.suppress(BrokenPipeError):
+                while True:
+                    session.write(b"EXECUTE pushed;\n")
+                    due += random.expovariate(rate)
+                    time.sleep(max(due - time.monotonic(), 0))
+
+        threading.Thread(target=push, daemon=True).start()
+
+    def publish_at_random(self, processes, rate, seconds):
+        """The inserts are counted as round trips too."""
+        for _ in range(processes):
+            self.spawn(PYTHON, HERE / "python_publisher.py", self.database.counted_url, rate / processes, seconds)
+
 
 class Python(Cli):
     """Uses the package that python/tests/run has installed."""
 
     def worker_command(self, workers, fair):
-        python = os.environ.get("ROWQ_PYTHON", ROOT / "build/python/test/bin/python")
         url = self.database.counted_url
-        return python, HERE / "python_worker.py", url, workers, int(fair), *self.queues
+        return PYTHON, HERE / "python_worker.py", url, workers, int(fair), *self.queues
 
 
 class Peer(System):

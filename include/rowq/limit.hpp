@@ -49,10 +49,11 @@ struct Limit {
 /// A limit and its current use. With `per_partition_key`, covers at most 10,000 keys.
 struct LimitStatus {
     Limit limit = {}; ///< as it was set
-    /// The concurrency slots that workers hold, summed over all keys. A worker keeps a free slot
-    /// for up to 0.1 s. Zero without a concurrency limit.
+    /// The concurrency slots that jobs and claims use, summed over all keys. It may be a second old.
+    /// Zero without a concurrency limit.
     std::int64_t slots_in_use = 0;
-    /// How many keys cannot start a job now. Without `per_partition_key`: 1 if the queue cannot, or else 0.
+    /// How many keys cannot start a job now: they have no free slot, or fewer tokens than a worker
+    /// waits for. Without `per_partition_key`: 1 if the queue cannot, or else 0.
     std::int64_t reached = 0;
     bool declared = false; ///< it comes from Broker::limit(), and not from Admin::set_limit()
 };

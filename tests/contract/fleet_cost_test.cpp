@@ -2,6 +2,9 @@
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 
+#include <rowq/admin.hpp>
+#include <rowq/control.hpp>
+
 #include <atomic>
 #include <list>
 #include <thread>
@@ -18,7 +21,8 @@ protected:
     }
 
     // Runs a backlog of 100 ms jobs on 8 workers. Each used to take a claim and an ack.
-    void expect_cheap_backlog(const Relay& relay, const std::string& url, int queues) {
+    void expect_cheap_backlog(
+        const Relay& relay, const std::string& url, int queues, double margin = 1) {
         fill(queues, 500);
         std::atomic<int> runs = 0, trips = 0;
         std::atomic<std::size_t> connections = 0;
@@ -35,7 +39,7 @@ protected:
             queues == 1 ? subscription.workers(8) : subscription.workers({"main", 8});
         }
         worker.run();
-        EXPECT_LE(trips / 200.0, postgres() ? 0.35 : 0.7);
+        EXPECT_LE(trips / 200.0, margin * (postgres() ? 0.35 : 0.7));
         EXPECT_LE(connections, 3U);
         session().run("DELETE FROM jobs");
     }
@@ -52,6 +56,35 @@ ROWQ_CASES(FleetCostOnPostgres, cases_where([](const Case& c) {
 TEST_P(FleetCost, of_a_backlog_is_low_in_one_queue_and_in_ten) {
     const RelayTo relay(database());
     for (const int queues : {1, 10}) expect_cheap_backlog(relay, relay.url(), queues);
+}
+
+TEST_P(FleetCost, of_a_backlog_stays_low_under_a_limit_that_is_far_away) {
+    auto console = broker();
+    migrate(console, {.table = "jobs"});
+    Admin(console, jobs()).set_limit({.queue = "q0", .concurrency = 1'000, .rate = Rate{100'000}});
+    const RelayTo relay(database());
+    expect_cheap_backlog(relay, relay.url(), 1, 1.3);
+}
+
+// With a poll interval of an hour, each job shows that a pause of the notifications misses none.
+TEST_P(FleetCostOnPostgres, of_steady_traffic_is_a_claim_for_several_jobs) {
+    auto worker = broker();
+    worker.subscribe(jobs(), "q", [](const std::string&) {}).workers(16).poll_interval(1h);
+    worker.subscribe(jobs(), "quiet", [](const std::string&) {}).poll_interval(1h);
+    worker.start();
+    std::size_t pushed = 0;
+    const auto push = [&](const std::string& queue) {
+        add({.id = static_cast<long long>(++pushed), .queue = queue});
+        session().run("NOTIFY jobs, '" + queue + "'");
+    };
+    EXPECT_TRUE(eventually([&] {
+        const auto before = recorder->count(Event::Kind::claimed);
+        for (int i = 0; i < 100; ++i) push("q"), std::this_thread::sleep_for(5ms);
+        return recorder->count(Event::Kind::claimed) - before < 50;
+    }));
+    push("quiet");
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, pushed));
+    EXPECT_EQ(recorder->troubles(), "");
 }
 
 TEST_P(FleetCostOnPostgres, of_a_backlog_is_low_behind_a_pooler) {

@@ -9,6 +9,7 @@
 #include <map>
 #include <mutex>
 #include <span>
+#include <thread>
 
 namespace rowq::test { namespace {
 
@@ -195,6 +196,31 @@ TEST_P(LimitedLeases, empty_polls_use_no_tokens_and_a_drain_waits_for_limited_jo
     EXPECT_EQ(recorder->troubles(), "");
 }
 
+TEST_P(LimitedLeases, idle_workers_reserve_no_slots) {
+    admin().set_limit({.queue = "q", .concurrency = 4});
+    auto worker = broker();
+    worker.subscribe(jobs(), "q", gated()).workers(8).poll_interval(10ms);
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 10));
+    EXPECT_EQ(session().number("SELECT count(*) FROM rowq_limit_usage"), 0);
+}
+
+TEST_P(LimitedLeases, the_backlog_of_one_service_leaves_a_slot_to_another) {
+    admin().set_limit({.queue = "q", .concurrency = 1});
+    insert_range(session(), 1, 900);
+    auto bulk = broker(), urgent = broker();
+    const auto slow = [](const std::string&) { std::this_thread::sleep_for(20ms); };
+    bulk.subscribe(jobs().where("priority = 0"), "q", slow).workers(2);
+    bulk.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    add({.id = 1'000, .priority = -1});
+    urgent.subscribe(jobs().where("priority < 0"), "q", gated());
+    urgent.start();
+    EXPECT_TRUE(eventually([&] { return running.now() == 1; }));
+    EXPECT_GT(count(), 1);
+    gate.open();
+}
+
 TEST_P(LimitedLeases, each_key_has_its_own_rate_and_its_row_expires) {
     for (int id = 1; id <= 9; ++id) add({.id = id, .account = std::to_string(id % 3)});
     admin().set_limit({.queue = "q", .per_partition_key = true, .rate = Rate{1, 1h, 2}});
@@ -369,7 +395,7 @@ TEST_P(LimitedLocks, the_slots_of_all_queues_share_one_session) {
     EXPECT_TRUE(eventually([&] { return running.now() == 3; }));
     const auto sessions = session().column(
         mysql() ? "SELECT IS_USED_LOCK(CONCAT('rowq slots ', SUBSTRING_INDEX(shares, ':', 1)))"
-                  " FROM rowq_limit_usage WHERE shares LIKE '%:1'"
+                  " FROM rowq_limit_usage WHERE shares LIKE '%:1:%:1:%'"
                 : "SELECT pid FROM pg_locks, rowq_limit_usage WHERE mode = 'ExclusiveLock' AND"
                   " shares LIKE (classid::bigint << 32 | objid::bigint) || ':%'");
     gate.open();

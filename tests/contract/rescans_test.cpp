@@ -6,6 +6,8 @@
 #include "support/sqlite_steps.hpp"
 
 #include <algorithm>
+#include <atomic>
+#include <thread>
 #include <vector>
 
 namespace rowq::test { namespace {
@@ -64,6 +66,32 @@ TEST_P(FinishedHead, is_not_read_by_claims_and_hides_no_job) {
     EXPECT_TRUE(runs()) << "an urgent job";
     EXPECT_LT(entries_per_claim(), 2'000);
     EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(FinishedHead, lets_few_jobs_of_a_backlog_overtake_an_urgent_one) {
+    if (session().number("SHOW server_version_num") < 150000) GTEST_SKIP() << "needs PostgreSQL 15";
+    OldSnapshot snapshot(database(), 100'000);
+    insert_range(session(), 100'001, 101'000);
+    std::atomic<int> starts = 0, urgent_start = 0;
+    auto worker = broker();
+    const auto handler = [&](const std::string&, const Delivery& job) {
+        const int start = ++starts;
+        if (std::get<std::int64_t>(job.id()) > 101'000) urgent_start = start;
+        std::this_thread::sleep_for(std::chrono::milliseconds(150));
+    };
+    worker.subscribe(jobs().where(OldSnapshot::counting), "q", handler).max_in_flight(1);
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return starts > 16 && snapshot.entries() < 2'000; }));
+
+    std::vector<long long> overtaken;
+    for (long long id = 101'001; id <= 101'003; ++id) {
+        urgent_start = 0;
+        add({.id = id, .priority = -1});
+        const int before = starts;
+        ASSERT_TRUE(eventually([&] { return urgent_start > 0; }));
+        overtaken.push_back(urgent_start - before - 1);
+    }
+    EXPECT_LE(median_count(overtaken), 10);
 }
 
 // claim_cursor_test.cpp covers the other databases.

@@ -82,11 +82,8 @@ void fuzz(std::string_view input) {
     check_heartbeat(input);
     check_definition(input);
     check_limit(input);
-    const auto shares = admission::decode_shares(input);
-    require(
-        admission::decode_shares(admission::encode_shares(shares)) == shares, "shares round-trip");
-    const auto turn = admission::decode_turn(input);
-    require(admission::decode_turn(admission::encode_turn(turn)) == turn, "a turn round-trips");
+    const auto usage = admission::decode_usage(input);
+    require(admission::decode_usage(admission::encode_usage(usage)) == usage, "usage round-trips");
     const auto word = shell_word(input);
     require(
         word.find_first_of("`\"\n") == std::string::npos && printable(word) == word,

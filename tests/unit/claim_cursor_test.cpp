@@ -62,6 +62,14 @@ TEST(ClaimCursor, LeavesABloatedHeadToProbesEvenWhenIdle) {
     EXPECT_EQ(after(cursor.begin(begun + 1h)), 8);
 }
 
+TEST(ClaimCursor, LooksForUrgentJobsBehindABacklog) {
+    auto cursor = behind_bloat();
+    for (const int id : {8, 9}) cursor.finish(cursor.begin(begun), row(id), true, begun);
+    EXPECT_EQ(cursor.next_probe(), begun + 400ms);
+    cursor.request_rescan();
+    EXPECT_EQ(cursor.next_probe(), begun + 200ms) << "four times as long as the probe took";
+}
+
 TEST(ClaimCursor, FutileProbesBackOffUntilOneFindsAJob) {
     auto cursor = behind_bloat();
     const auto pause_after_miss = [&](const Cursor& found) {

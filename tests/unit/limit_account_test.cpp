@@ -17,7 +17,7 @@ protected:
     [[nodiscard]] Timestamp database_time() const { return Timestamp{} + elapsed; }
 
     LimitAccount::Grant sync(LimitAccount& account, std::int64_t holder, std::int64_t jobs = 0) {
-        std::erase_if(row.shares, [&](const auto& one) { return one.expires <= database_time(); });
+        row.remove_expired(database_time());
         const auto update = account.plan(row, database_time(), {holder}, jobs);
         if (update.changed) ++writes;
         row = update.usage;
@@ -40,22 +40,24 @@ TEST_F(LimitAccounts, reuse_a_slot_without_the_database_and_return_it_when_it_st
     EXPECT_EQ(reserve(account, 1, 8).jobs, 2);
     for (int job = 0; job < 50; ++job) {
         elapsed += 10ms;
-        account.finish_jobs(1, now());
+        account.finish_job(now());
         EXPECT_EQ(reserve(account, 1, 7).jobs, 1);
         EXPECT_EQ(reserve(account, 1, 6).jobs, 0);
     }
     EXPECT_EQ(reads, 1);
-    account.finish_jobs(2, now());
-    EXPECT_FALSE(account.needs_sync(now(), false));
-    EXPECT_TRUE(account.needs_sync(now(), true));
+    account.free_slots(2, now());
+    EXPECT_FALSE(account.needs_sync(now()));
+    auto stopping = account;
+    stopping.close();
+    EXPECT_TRUE(stopping.needs_sync(now()));
     elapsed += LimitAccount::linger;
-    EXPECT_TRUE(account.needs_sync(now(), false));
+    EXPECT_TRUE(account.needs_sync(now()));
     sync(account, 1);
-    EXPECT_TRUE(row.shares.empty());
+    EXPECT_TRUE(row.slots.empty());
     EXPECT_TRUE(account.is_idle(now() + 1s));
 }
 
-TEST_F(LimitAccounts, wait_for_the_slots_of_others_without_writing) {
+TEST_F(LimitAccounts, wait_for_the_slots_of_their_own_service_without_writing) {
     LimitAccount first({.concurrency = 1}, 8s), second({.concurrency = 1}, 8s);
     EXPECT_EQ(reserve(first, 1, 1).jobs, 1);
     EXPECT_EQ(reserve(second, 2, 1).retry_at, now() + LimitAccount::slot_poll_interval);
@@ -66,7 +68,42 @@ TEST_F(LimitAccounts, wait_for_the_slots_of_others_without_writing) {
     EXPECT_EQ(reserve(second, 2, 1).jobs, 1);
     sync(first, 1);
     EXPECT_TRUE(first.exceeded());
-    EXPECT_EQ(row.slots(), 2);
+    EXPECT_EQ(row.slots_in_use(), 2);
+}
+
+TEST_F(LimitAccounts, keep_a_stock_only_of_a_limit_that_is_far_away) {
+    LimitAccount account({.concurrency = 1'000}, 30s);
+    account.free_slots(reserve(account, 1, 8).jobs - 1, now());
+    elapsed += 500ms;
+    account.finish_job(now());
+    EXPECT_EQ(reserve(account, 1, 10).jobs, 10);
+    EXPECT_EQ(reads, 1);
+    account.free_slots(9, now());
+    sync(account, 1);
+    EXPECT_EQ(row.slots_in_use(), 1) << "a stock is not in use";
+
+    row.slots.push_back({2, 987, database_time() + 1h});
+    sync(account, 1);
+    EXPECT_EQ(row.slots.front().count, 2) << "others have come close to the limit";
+}
+
+TEST_F(LimitAccounts, leave_the_next_slot_to_the_service_that_has_waited_longest) {
+    std::vector<LimitAccount> accounts(3, LimitAccount({.concurrency = 1}, 30s));
+    const auto ask = [&](std::size_t i) {
+        const auto number = static_cast<std::int64_t>(i + 1);
+        const auto update = accounts[i].plan(row, database_time(), {number, false, number}, 1);
+        row = update.usage;
+        return accounts[i].commit(update, now(), now()).jobs;
+    };
+    EXPECT_EQ(ask(0), 1);
+    EXPECT_EQ(ask(2) + ask(1) + ask(0), 0);
+    accounts[0].finish_job(now());
+    EXPECT_FALSE(accounts[0].try_reserve(1, now())) << "it must not reuse the slot";
+    EXPECT_EQ(ask(0) + ask(1), 0);
+    EXPECT_EQ(ask(2), 1);
+    accounts[2].finish_job(now());
+    EXPECT_EQ(ask(2) + ask(0), 0);
+    EXPECT_EQ(ask(1), 1);
 }
 
 TEST_F(LimitAccounts, start_no_job_until_the_running_ones_fit_a_lowered_limit) {
@@ -76,10 +113,10 @@ TEST_F(LimitAccounts, start_no_job_until_the_running_ones_fit_a_lowered_limit) {
     second.set_limit({.concurrency = 2});
     for (int job = 0; job < 2; ++job) {
         elapsed += 1s;
-        first.finish_jobs(1, now());
+        first.finish_job(now());
         EXPECT_EQ(reserve(first, 1, 1).jobs, 0);
     }
-    second.finish_jobs(1, now());
+    second.finish_job(now());
     EXPECT_EQ(reserve(second, 2, 2).jobs, 1);
 }
 
@@ -95,7 +132,7 @@ TEST_F(LimitAccounts, never_exceed_a_rate_plus_its_burst_with_late_refunds) {
         auto& [grant, granted_at] = claims[i];
         const auto used = random() % 2 == 0 ? grant.jobs : 0;
         starts.insert(starts.end(), static_cast<std::size_t>(used), granted_at);
-        accounts[i].finish_jobs(grant.jobs, now());
+        accounts[i].free_slots(grant.jobs, now());
         accounts[i].refund(grant, grant.jobs - used);
         grant = reserve(accounts[i], 1, 8);
         granted_at = elapsed;
@@ -114,7 +151,7 @@ TEST_F(LimitAccounts, refund_a_token_at_most_once_and_only_at_its_rate) {
     LimitAccount account({.rate = Rate{1, 1h, 3}}, 30s);
     const auto grant = reserve(account, 1, 5);
     account.refund(grant, 1);
-    EXPECT_TRUE(account.needs_sync(now(), false));
+    EXPECT_TRUE(account.needs_sync(now()));
     EXPECT_EQ(reserve(account, 1, 5).jobs, 1);
     EXPECT_EQ(sync(account, 1, 5).jobs, 0);
 
@@ -147,19 +184,16 @@ TEST(LimitRates, have_a_default_burst_and_a_short_form) {
     EXPECT_EQ(slowest.tokens(), max_limit);
 }
 
-TEST(LimitShares, survive_storage_and_damage) {
-    const std::vector<SlotShare> shares{{7, 2, Timestamp{5s}, true}, {8, 1, Timestamp{6s}, false}};
-    EXPECT_EQ(decode_shares(encode_shares(shares)), shares);
-    EXPECT_EQ(decode_shares("x 7:2:5000000:1:new  1:-4:5:0 8:1:6000000:0 9:1"), shares);
-}
-
-TEST(LimitShares, share_their_column_with_the_last_turn) {
-    const std::vector<SlotShare> shares{{7, 2, Timestamp{5s}, true}};
-    const auto text = encode_shares(shares) + encode_turn(Timestamp{9s});
-    EXPECT_EQ(decode_shares(text), shares);
-    EXPECT_EQ(decode_turn(text), Timestamp{9s});
-    EXPECT_EQ(decode_turn(encode_shares(shares)), Timestamp{});
-    EXPECT_EQ(decode_turn(" turn=x"), Timestamp{});
+TEST(LimitUsages, survive_storage_and_damage) {
+    const LimitUsage usage{
+        .last_turn = Timestamp{9s},
+        .slots = {{7, 2, Timestamp{5s}, true, 3, 1}, {8, 1, Timestamp{6s}}},
+        .waiting = {{0, 1, Timestamp{7s}, false, 4}},
+        .stocks = {{7, 30, Timestamp{8s}}}};
+    EXPECT_EQ(decode_usage(encode_usage(usage)), usage);
+    EXPECT_EQ(
+        decode_usage("x 7:2:5000000:1:3:1:new  1:-4:5:0 8:1:6000000:0 9:1 turn=x stock=1"),
+        LimitUsage{.slots = usage.slots});
 }
 
 // Each job starts at a random time within its lead. No span of time may see more starts than its share

@@ -17,6 +17,11 @@ bool may_claim(const PollPacer& pacer, PollPacer::Time now, std::size_t pending)
     return pacer.next_claim(pending) <= now;
 }
 
+std::chrono::milliseconds time_to_poll(const PollPacer& pacer, PollPacer::Time now = start) {
+    return std::chrono::duration_cast<std::chrono::milliseconds>(
+        pacer.next_poll().value().due - now);
+}
+
 TEST(PollPacer, StartsWithOneClaimAndDoublesThemWithEachFullOneUpToTheLimit) {
     PollPacer pacer(1s, 3);
     for (const std::size_t most : {1U, 2U, 3U, 3U}) {
@@ -39,13 +44,14 @@ TEST(PollPacer, AShortClaimWaitsForThePollIntervalLessUpToAQuarter) {
     for (const double jitter : {0.0, 0.5, 0.999}) {
         PollPacer pacer(1s, 3);
         pacer.claim_was_short(start, pacer.epoch(), jitter);
-        EXPECT_FALSE(may_claim(pacer, start + 749ms, 0)) << jitter;
-        EXPECT_TRUE(may_claim(pacer, start + 1s, 0)) << jitter;
+        EXPECT_FALSE(may_claim(pacer, start + 1h, 0));
+        EXPECT_GE(time_to_poll(pacer), 750ms) << jitter;
+        EXPECT_LE(time_to_poll(pacer), 1s) << jitter;
     }
     PollPacer early(1s, 1), late(1s, 1);
     early.claim_was_short(start, early.epoch(), 0.9);
     late.claim_was_short(start, late.epoch(), 0.1);
-    EXPECT_LT(early.next_claim(), late.next_claim());
+    EXPECT_LT(time_to_poll(early), time_to_poll(late));
 }
 
 using Waits = std::vector<std::chrono::milliseconds>;
@@ -55,8 +61,7 @@ Waits waits(PollPacer& pacer, std::chrono::milliseconds interval) {
     Waits result;
     do {
         pacer.claim_was_short(start, pacer.epoch(), 0);
-        result.push_back(
-            std::chrono::duration_cast<std::chrono::milliseconds>(pacer.next_claim() - start));
+        result.push_back(time_to_poll(pacer));
     } while (result.back() < interval);
     return result;
 }
@@ -68,42 +73,69 @@ TEST(PollPacer, PollsAgainSoonAfterAnEmptyWakeUp) {
     EXPECT_EQ(waits(pacer, 1s), (Waits{25ms, 50ms, 100ms, 200ms, 400ms, 800ms, 1s}));
     pacer.wake();
     pacer.expect_clock_skew();
-    pacer.found_jobs();
+    pacer.found_jobs(1s);
     EXPECT_EQ(waits(pacer, 1s), Waits{1s});
 }
 
-TEST(PollPacer, AdaptivePollingSpeedsUpAfterFindingJobs) {
-    PollPacer pacer(1'600ms, 1);
-    pacer.enable_adaptive_polling();
-    EXPECT_EQ(waits(pacer, 1'600ms), Waits{1'600ms}) << "nothing was found yet";
-    for (int i = 0; i < 2; ++i) {
-        pacer.found_jobs();
-        EXPECT_EQ(waits(pacer, 1'600ms), (Waits{100ms, 200ms, 400ms, 800ms, 1'600ms}));
-    }
-    pacer.found_jobs();
+TEST(PollPacer, WithoutNotificationsSpeedsUpAfterFindingOldJobs) {
+    PollPacer pacer(2s, 1);
+    pacer.set_notifications(PollPacer::Notifications::none);
+    EXPECT_EQ(waits(pacer, 2s), Waits{2s}) << "nothing was found yet";
+    pacer.found_jobs(1s);
+    EXPECT_EQ(waits(pacer, 2s), (Waits{80ms, 160ms, 320ms, 640ms, 1'280ms, 2s}));
+    pacer.found_jobs(std::nullopt);
     pacer.claim_was_full();
-    EXPECT_EQ(waits(pacer, 1'600ms).front(), 100ms) << "the claim at once after a full one";
+    EXPECT_EQ(waits(pacer, 2s).front(), 80ms) << "the claim at once after a full one";
 }
 
-TEST(PollPacer, AdaptivePollingWaits25MillisecondsUnlessTheIntervalIsShorter) {
+TEST(PollPacer, WithoutNotificationsSlowsDownWhileOthersKeepTheJobsYoung) {
+    PollPacer pacer(1s, 1);
+    pacer.set_notifications(PollPacer::Notifications::none);
+    pacer.found_jobs(1h);
+    for (const auto expected : {80ms, 160ms, 320ms, 640ms, 1'000ms, 1'000ms}) {
+        pacer.found_jobs(1ms);
+        pacer.claim_was_short(start, pacer.epoch(), 0);
+        EXPECT_EQ(time_to_poll(pacer), expected);
+    }
+}
+
+TEST(PollPacer, WaitsAtLeast25MillisecondsUnlessTheIntervalIsShorter) {
     PollPacer often(80ms, 1), all_the_time(5ms, 1);
     for (auto* pacer : {&often, &all_the_time}) {
-        pacer->enable_adaptive_polling();
-        pacer->found_jobs();
+        pacer->set_notifications(PollPacer::Notifications::none);
+        pacer->found_jobs(1h);
     }
     EXPECT_EQ(waits(often, 80ms), (Waits{25ms, 50ms, 80ms}));
     EXPECT_EQ(waits(all_the_time, 5ms), Waits{5ms});
 }
 
+TEST(PollPacer, PollsEverySecondDuringAPauseOfNotifications) {
+    PollPacer pacer(1h, 1);
+    pacer.set_notifications(PollPacer::Notifications::paused);
+    EXPECT_EQ(waits(pacer, 1s), (Waits{80ms, 160ms, 320ms, 640ms, 1s}));
+    EXPECT_EQ(waits(pacer, 1s), Waits{1s});
+}
+
+TEST(PollPacer, NeedsNoPollBeforeAClaimThatIsDueAnyway) {
+    PollPacer pacer(1s, 1);
+    pacer.claim_was_short(start, pacer.epoch(), 0);
+    pacer.claim_by(start + 1'500ms);
+    EXPECT_EQ(time_to_poll(pacer), 1s);
+    pacer.poll_found_nothing(start + 1s, pacer.epoch(), 0);
+    EXPECT_FALSE(pacer.next_poll());
+    EXPECT_EQ(pacer.next_claim(), start + 1'500ms);
+}
+
 TEST(PollPacer, UsesThePollIntervalWhenNotificationsWork) {
     PollPacer pacer(1'600ms, 1);
-    pacer.found_jobs();
+    pacer.found_jobs(1s);
     EXPECT_EQ(waits(pacer, 1'600ms), Waits{1'600ms});
 }
 
 TEST(PollPacer, AllowsOneClaimAtATimeWhenIdle) {
     PollPacer pacer(1s, 3);
     pacer.claim_was_short(start, pacer.epoch(), 0);
+    pacer.claim_now();
     EXPECT_TRUE(may_claim(pacer, start + 2s, 0));
     EXPECT_FALSE(may_claim(pacer, start + 2s, 1));
 }
@@ -166,40 +198,36 @@ TEST(PollPacer, AWakeUpDuringAClaimIsRemembered) {
 TEST(PollPacer, FailuresBackOffFrom100MillisecondsTo3Seconds) {
     PollPacer pacer(1h, 4);
     auto last = 0ms;
-    for (int i = 0; i < 100; ++i) {
-        const auto now = std::max(start, pacer.next_claim());
+    auto now = start;
+    for (int i = 0; i < 100; ++i, now += last) {
         pacer.claim_failed(now, 0);
-        const auto wait =
-            std::chrono::duration_cast<std::chrono::milliseconds>(pacer.next_claim() - now);
-        EXPECT_GE(wait, last);
-        EXPECT_GE(wait, 100ms);
-        EXPECT_LE(wait, 3s);
-        last = wait;
+        EXPECT_GE(time_to_poll(pacer, now), std::max(last, 100ms));
+        last = time_to_poll(pacer, now);
     }
     EXPECT_EQ(last, 3s);
-    const auto now = pacer.next_claim();
     pacer.claim_failed(now, 0.999);
-    EXPECT_GE(pacer.next_claim() - now, 1500ms);
+    EXPECT_GE(time_to_poll(pacer, now), 1500ms);
 }
 
 TEST(PollPacer, AWakeUpDoesNotCutABackOffShortAndSuccessEndsIt) {
     PollPacer pacer(1h, 4);
     pacer.claim_failed(start, 0);
     pacer.wake();
-    EXPECT_FALSE(may_claim(pacer, start + 99ms, 0));
+    EXPECT_FALSE(may_claim(pacer, start + 1h, 0));
+    pacer.claim_now();
     EXPECT_TRUE(may_claim(pacer, start + 100ms, 0));
     EXPECT_FALSE(may_claim(pacer, start + 100ms, 1));
     pacer.claim_was_full();
     pacer.claim_failed(start, 0);
-    EXPECT_EQ(pacer.next_claim() - start, 100ms) << "counted anew";
+    EXPECT_EQ(time_to_poll(pacer), 100ms) << "counted anew";
 }
 
 TEST(PollPacer, ClaimsThatFailTogetherCountAsOneFailure) {
     PollPacer pacer(1h, 8);
     for (int i = 0; i < 8; ++i) pacer.claim_failed(start, 0);
-    EXPECT_EQ(pacer.next_claim() - start, 100ms);
+    EXPECT_EQ(time_to_poll(pacer), 100ms);
     pacer.claim_failed(start + 100ms, 0);
-    EXPECT_EQ(pacer.next_claim() - start, 300ms);
+    EXPECT_EQ(time_to_poll(pacer), 300ms);
 }
 
 }} // namespace rowq::detail::consume

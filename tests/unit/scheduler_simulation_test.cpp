@@ -111,8 +111,16 @@ private:
         return scheduler_.stopping() || std::ranges::all_of(rows_, &Row::deleted);
     }
 
-    // Lets free workers act until none can. Returns when the next one has to wake up.
+    // Polls, and lets free workers act until none can. Returns when to call it again.
     Time drive() {
+        const auto poll = scheduler_.pacer().next_poll();
+        if (poll && poll->due <= now_) scheduler_.pacer().claim_now();
+        const Time wake = drive_workers();
+        const auto next_poll = scheduler_.pacer().next_poll();
+        return next_poll ? std::min(wake, next_poll->due) : wake;
+    }
+
+    Time drive_workers() {
         for (const auto& job : scheduler_.take_releases()) release(job);
         while (free_workers_ > 0 && !scheduler_.stopping()) {
             require(++steps_ < 5'000, "busy loop");

@@ -3,6 +3,7 @@
 
 #include "engine/admission/limit_usage.hpp"
 #include "engine/admission/rate_turn.hpp"
+#include "engine/admission/token_stock.hpp"
 #include "foundation/runtime/timeline.hpp"
 
 #include <rowq/limit.hpp>
@@ -15,6 +16,12 @@ namespace rowq::detail::admission {
 
 // Decides how many jobs may start, and what to write to the limit's row for that. A slot whose job
 // has ended is kept for a moment, so a saturated concurrency limit costs no statement per job.
+// While plenty of slots or tokens are free, a busy account keeps a *stock* of them, so a limit that
+// is far away costs no statement per claim either.
+//
+// Subscriptions of one *service* can take the same jobs, so it does not matter which of them has a
+// slot. A service that has due jobs but no slot enters itself in LimitUsage::waiting, and the others
+// then leave it the next slot that becomes free.
 //
 // A synchronization reads the row, calls plan(), writes the row if that says so, and calls commit()
 // or fail(). try_reserve() must not be called in between.
@@ -27,21 +34,26 @@ public:
 
     // How long a free slot is kept for the next job.
     static constexpr std::chrono::milliseconds linger{50};
+    // How long a stock is kept after the last job. It is returned within a second more.
+    static constexpr std::chrono::seconds stock_linger{1};
     // When to look whether another process has freed a slot. Under a backlog none does, so the
     // interval doubles for as long as all slots stay taken.
     static constexpr std::chrono::milliseconds slot_poll_interval{100};
     static constexpr std::chrono::milliseconds max_slot_poll_interval{1'000};
+    static constexpr std::chrono::milliseconds waiting_service_poll_interval{250};
 
-    // Permission to claim jobs. They count as running until finish_jobs().
+    // Permission to claim jobs. They count as running until finish_job().
     struct Grant {
         std::int64_t jobs = 0;
         Time retry_at = {};            // if the limit is reached: when to ask again
-        Timestamp taken_at = {};       // see TokenBucket::refund()
+        Timestamp taken_at = {};       // see TokenBucket::refund() and TokenStock::put_back()
         std::optional<Rate> rate = {}; // at which its tokens were taken
+        bool from_stock = false;
     };
     struct Holder {
         std::int64_t id = 0;
-        bool locked = false; // see SlotShare
+        bool locked = false; // these two as in Share
+        std::int64_t service = 0;
     };
     struct Update {
         LimitUsage usage;
@@ -49,10 +61,14 @@ public:
         Timestamp planned_at = {};
         Limit limit = {}; // that it was planned with
         std::int64_t granted = 0;
-        std::int64_t held = 0;
+        Duration lead = {};
+        Share share = {};             // of the slots
+        std::int64_t slots_taken = 0; // by all, including those left to waiting services
+        bool waits = false;           // its service is in LimitUsage::waiting
         std::int64_t refunded = 0;
         Timestamp next_token = {};
         RateTurn turn = {};
+        TokenStock stock = {};
     };
 
     // A process that is silent for `lease` loses its slots. That takes at most a quarter longer,
@@ -62,8 +78,9 @@ public:
     [[nodiscard]] const Limit& limit() const noexcept { return limit_; }
     void set_limit(const Limit& limit);
 
-    // Answers from what is known. Empty if it takes a synchronization.
-    [[nodiscard]] std::optional<Grant> try_reserve(std::int64_t jobs, Time now);
+    // Answers from what is known. Empty if it takes a synchronization. The jobs may wait for `lead`
+    // before they start.
+    [[nodiscard]] std::optional<Grant> try_reserve(std::int64_t jobs, Time now, Duration lead = {});
     // Notes that a job waits, and returns until when try_reserve() would grant nothing.
     [[nodiscard]] Time await_room(Time now) noexcept;
     // If there is no token: when there will be one, unless another process refunds some.
@@ -72,19 +89,33 @@ public:
     }
     // Counts a job that started without a grant, before there was a limit.
     void add_job() noexcept;
-    void finish_jobs(std::int64_t count, Time now) noexcept;
+    void finish_job(Time now) noexcept;
+    // Frees slots that were granted. Call it instead of finish_job() for those that got no job.
+    void free_slots(std::int64_t count, Time now) noexcept;
     // Returns `count` unused tokens of a grant with the next synchronization. They are lost if that
     // fails, since it may have been committed, or if the rate has changed.
     void refund(const Grant& grant, std::int64_t count) noexcept;
 
     [[nodiscard]] Update plan(
-        LimitUsage usage, Timestamp now, const Holder& holder, std::int64_t jobs,
+        const LimitUsage& usage, Timestamp now, const Holder& holder, std::int64_t jobs,
         Duration lead = {}) const;
     // `read_at`: when the row was asked for.
     Grant commit(const Update& update, Time read_at, Time now);
     void fail(Time now) noexcept;
     // Call if the row may no longer show this account's slots.
     void invalidate() noexcept;
+    // From now on, no slot lingers and no stock is kept.
+    void close() noexcept { is_closed_ = true; }
+
+    // Whether grants come from a stock, of slots and tokens as far as the limit needs them.
+    [[nodiscard]] bool has_stock() const noexcept {
+        return (!limit_.concurrency || has_spare_slots_) && (!limit_.rate || stock_.is_open());
+    }
+    // The longest lead for which it can give tokens.
+    [[nodiscard]] Duration max_lead() const noexcept {
+        return !limit_.rate || stock_.is_open() ? Duration::max()
+                                                : TokenBucket::max_lead(*limit_.rate);
+    }
 
     // Whether the slots were recently seen to be within the limit.
     [[nodiscard]] bool verified(Time now) const noexcept {
@@ -96,9 +127,8 @@ public:
     [[nodiscard]] bool is_full() const noexcept { return full_since_.has_value(); }
     // Whether to join a synchronization of other accounts, because this one would soon need its own.
     [[nodiscard]] bool joins_sync(Time now) const noexcept;
-    // Whether slots are to be renewed, recorded or returned, or tokens refunded. With `flush`, no
-    // slot lingers.
-    [[nodiscard]] bool needs_sync(Time now, bool flush) const noexcept;
+    // Whether slots are to be renewed, recorded or returned, or tokens refunded.
+    [[nodiscard]] bool needs_sync(Time now) const noexcept;
     // Whether the account holds and remembers nothing, so that it can be dropped.
     [[nodiscard]] bool is_idle(Time now) const noexcept;
 
@@ -107,8 +137,10 @@ private:
         return verified(now) ? held_ - running_ : 0;
     }
     void schedule_slot_poll(const Update& update);
-    [[nodiscard]] SlotShare renewed(
-        const SlotShare& stored, const SlotShare& wanted, Timestamp now) const noexcept;
+    [[nodiscard]] bool wants_stock(std::int64_t granted) const noexcept;
+    void plan_tokens(Update& update, const Holder& holder) const;
+    void plan_slots(Update& update, const Holder& holder, std::int64_t free) const;
+    void take_from_stock(Grant& grant, Timestamp latest_start);
 
     Limit limit_;
     Duration lease_;
@@ -118,10 +150,17 @@ private:
     std::int64_t held_ = 0;    // slots in the row
     bool stale_ = false;       // the row may differ from `held_`, or lacks slots for `running_`
     bool exceeded_ = false;
+    bool has_spare_slots_ = false; // `held_` includes a stock
+    bool yields_ = false;          // another service waits for the next slot that becomes free
+    bool is_closed_ = false;
     bool is_awaited_ = false; // a job has asked for room since the last synchronization
     RateTurn turn_;
+    TokenStock stock_;
     std::optional<Time> full_since_;
     Time read_at_{};
+    Time answered_at_{};
+    Timestamp database_time_{}; // some time between `read_at_` and `answered_at_`
+    Time last_job_{};           // when it ended
     std::int64_t unused_tokens_ = 0;
     Timestamp unused_since_{}; // when the oldest of them was taken
     Time verified_until_{};

@@ -6,13 +6,15 @@
 namespace rowq::detail::admission {
 
 // A refund must not return more than was taken. So the sum keeps the time of its oldest token, and
-// cannot be refunded at all if the rate has changed between two answers.
+// cannot be refunded at all if the rate has changed between two answers, or one of them came from a stock.
 void Allowance::Entry::answer(LimitAccount::Grant& available) {
     const auto jobs = std::min(asked, available.jobs);
     is_short = jobs < std::exchange(asked, 0);
     available.jobs -= jobs;
-    if (grant.jobs == 0) grant = {.taken_at = available.taken_at, .rate = available.rate};
-    if (jobs > 0 && grant.rate != available.rate) grant.rate.reset();
+    if (grant.jobs == 0)
+        grant = {0, {}, available.taken_at, available.rate, available.from_stock};
+    else if (jobs > 0 && (grant.rate != available.rate || grant.from_stock || available.from_stock))
+        grant.rate.reset();
     grant.jobs += jobs;
     grant.retry_at = available.retry_at;
 }
@@ -39,6 +41,11 @@ LimitAccount& LimitBook::account(const AccountId& id) {
     return accounts_.try_emplace(id, limit_for(id), lease_).first->second;
 }
 
+const LimitAccount* LimitBook::find(const AccountId& id) const {
+    const auto found = accounts_.find(id);
+    return found != accounts_.end() ? &found->second : nullptr;
+}
+
 bool LimitBook::charge(const Job& job, std::span<const AccountId> ids, Allowance& allowance) {
     for (const auto& id : ids) {
         const auto& entry = allowance.entries[id];
@@ -56,7 +63,7 @@ void LimitBook::close(const Allowance& allowance, Time now) {
     for (const auto& [id, entry] : allowance.entries) {
         const auto unused = entry.grant.jobs - entry.charged;
         if (unused == 0) continue;
-        account(id).finish_jobs(unused, now);
+        account(id).free_slots(unused, now);
         account(id).refund(entry.grant, unused);
     }
 }
@@ -73,7 +80,7 @@ bool LimitBook::finish(const Job& job, bool unstarted, Time now) noexcept {
     const auto [first, last] = charges_.equal_range(&job);
     for (auto entry = first; entry != last; ++entry) {
         auto& one = accounts_.find(entry->second.account)->second; // it has jobs, so it is not idle
-        one.finish_jobs(1, now);
+        one.finish_job(now);
         if (unstarted) one.refund(entry->second.grant, 1);
     }
     return charges_.erase(&job) > 0;

@@ -40,7 +40,8 @@ public:
 
     void set_limits(std::vector<Limit> limits);
     [[nodiscard]] bool limits_concurrency() const noexcept;
-    [[nodiscard]] LimitAccount& account(const AccountId& id); // opens it if necessary
+    [[nodiscard]] LimitAccount& account(const AccountId& id);          // opens it if necessary
+    [[nodiscard]] const LimitAccount* find(const AccountId& id) const; // null unless it is open
     // The caller may erase accounts that are idle.
     [[nodiscard]] std::map<AccountId, LimitAccount>& accounts() noexcept { return accounts_; }
 

@@ -36,13 +36,12 @@ void add_to_list(UsageLists& lists, const AccountId& id, std::string_view fields
 void add_usage_row(
     LimitLedger::Rows& rows, const std::string& queue, const db::Result& result,
     std::size_t index) {
-    const auto text = as_text(result.at(index, 3)).value_or("");
     auto& row = rows[{queue, as_integer(result.at(index, 4)).value_or(queue_usage_row)}];
     row = {
-        loaded_time(result.at(index, 0)),
-        as_integer(result.at(index, 1)),
-        {loaded_time(result.at(index, 2)), decode_shares(text), decode_turn(text)}};
-    std::erase_if(row.usage.shares, [&](const auto& share) { return share.expires <= row.now; });
+        loaded_time(result.at(index, 0)), as_integer(result.at(index, 1)),
+        decode_usage(as_text(result.at(index, 3)).value_or(""))};
+    row.usage.refilled_at = loaded_time(result.at(index, 2));
+    row.usage.remove_expired(row.now);
 }
 
 } // namespace
@@ -79,7 +78,7 @@ std::vector<LimitLedger::Row> LimitLedger::read_keys(const std::string& queue) {
 }
 
 // The transaction reads its rows back. Those with its version are the ones that it wrote.
-LimitLedger::Rows LimitLedger::swap(const Rows& changed) {
+std::set<AccountId> LimitLedger::swap(const Rows& changed) {
     const std::int64_t version = ++last_version_;
     UsageLists lists;
     for (const auto& [id, row] : changed) // no row has the version 0
@@ -87,8 +86,7 @@ LimitLedger::Rows LimitLedger::swap(const Rows& changed) {
             lists, id,
             fmt::format(
                 R"(,{},{},"{}",{})", row.version.value_or(0), stored_time(row.usage.refilled_at),
-                encode_shares(row.usage.shares) + encode_turn(row.usage.last_turn),
-                stored_time(row.usage.expiry())));
+                encode_usage(row.usage), stored_time(row.usage.expiry())));
     std::vector<db::Call> calls;
     for (const auto& [queue, list] : lists) {
         calls.push_back(db::make_call(sql_->swap_usage, {queue, list + "]", version}));
@@ -96,15 +94,16 @@ LimitLedger::Rows LimitLedger::swap(const Rows& changed) {
     }
     const auto results =
         db::retry_on_conflict(database_, [&] { return database_.write(calls, limits_); });
-    Rows others;
+    std::set<AccountId> stored;
     std::size_t index = 1;
     for (const auto& [queue, list] : lists) {
         const auto& result = results[std::exchange(index, index + 2)];
         for (std::size_t i = 0; i < result.rows(); ++i) {
-            if (as_integer(result.at(i, 1)) != version) add_usage_row(others, queue, result, i);
+            if (as_integer(result.at(i, 1)) == version)
+                stored.insert({queue, as_integer(result.at(i, 4)).value_or(queue_usage_row)});
         }
     }
-    return without_dead_holders(std::move(others));
+    return stored;
 }
 
 LimitLedger::Holders LimitLedger::without_lock(Holders holders) {
@@ -130,7 +129,7 @@ LimitLedger::Rows LimitLedger::without_dead_holders(Rows rows) {
     }
     Holders unknown;
     for (const auto& [id, row] : rows) {
-        for (const auto& share : row.usage.shares) {
+        for (const auto& share : row.usage.slots) {
             if (share.locked && !live_holders_.contains(share.holder)) unknown.insert(share.holder);
         }
     }
@@ -138,7 +137,7 @@ LimitLedger::Rows LimitLedger::without_dead_holders(Rows rows) {
     for (const auto dead : without_lock(unknown)) unknown.erase(dead);
     live_holders_.merge(unknown);
     for (auto& [id, row] : rows)
-        std::erase_if(row.usage.shares, [&](const SlotShare& share) {
+        std::erase_if(row.usage.slots, [&](const Share& share) {
             return share.locked && !live_holders_.contains(share.holder);
         });
     return rows;

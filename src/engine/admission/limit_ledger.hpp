@@ -48,9 +48,9 @@ public:
     [[nodiscard]] Row read(const AccountId& id) { return read({&id, 1}).at(id); }
     // Returns the first 10,000 rows of partition keys that are in use.
     [[nodiscard]] std::vector<Row> read_keys(const std::string& queue);
-    // Stores the usage of each row that still has the given version. Returns the others, as they are
-    // now. The rows are locked in the same order everywhere, so two swaps cannot deadlock.
-    [[nodiscard]] Rows swap(const Rows& changed);
+    // Stores the usage of each row that still has the given version, and returns their ids. The rows
+    // are locked in the same order everywhere, so two swaps cannot deadlock.
+    [[nodiscard]] std::set<AccountId> swap(const Rows& changed);
 
     // Returns those of the holders whose lock is free, in one round trip; see HolderLocks.
     [[nodiscard]] Holders without_lock(Holders holders);

@@ -6,17 +6,41 @@
 
 #include <fmt/format.h>
 
+#include <array>
+#include <utility>
+
 namespace rowq::detail::admission {
 
 namespace {
 
-constexpr std::string_view turn_prefix = " turn=";
+constexpr std::string_view turn_prefix = "turn=";
+
+// The prefix of the slots is empty, so it comes last.
+constexpr std::array<std::pair<std::string_view, Shares LimitUsage::*>, 3> share_lists{
+    {{"waiting=", &LimitUsage::waiting},
+     {"stock=", &LimitUsage::stocks},
+     {"", &LimitUsage::slots}}};
 
 // Removes the text up to the next separator from `rest`, and returns it.
 std::string_view take_share_field(std::string_view& rest, char separator) {
     const auto field = rest.substr(0, rest.find(separator));
     rest.remove_prefix(std::min(field.size() + 1, rest.size()));
     return field;
+}
+
+std::optional<Share> decode_share(std::string_view entry) {
+    const auto next = [&] { return parse_number<std::int64_t>(take_share_field(entry, ':')); };
+    const auto holder = next();
+    const auto count = next();
+    const auto expires = next();
+    const auto locked = next();
+    if (!holder || !count || *count <= 0 || !expires || !locked) return std::nullopt;
+    Share share{
+        *holder, std::min(*count, max_limit), clamped_time<Timestamp::duration>(*expires),
+        *locked != 0};
+    share.service = next().value_or(0);
+    share.spare = std::clamp<std::int64_t>(next().value_or(0), 0, share.count);
+    return share;
 }
 
 } // namespace
@@ -31,55 +55,53 @@ UsageRowId key_usage_row(db::Kind kind, std::string_view key) {
     return static_cast<UsageRowId>(stable_hash({text}) | 1U);
 }
 
-std::int64_t LimitUsage::slots() const noexcept {
-    std::int64_t total = 0;
-    for (const auto& share : shares) total += share.slots;
-    return total;
+std::int64_t total(const Shares& shares, std::int64_t Share::*part) {
+    std::int64_t sum = 0;
+    for (const auto& share : shares) sum += share.*part;
+    return sum;
 }
 
 Timestamp LimitUsage::expiry() const noexcept {
     Timestamp last = refilled_at;
-    for (const auto& share : shares) last = std::max(last, share.expires);
+    for (const auto& [prefix, list] : share_lists) {
+        for (const auto& share : this->*list) last = std::max(last, share.expires);
+    }
     return last;
 }
 
-std::string encode_shares(const std::vector<SlotShare>& shares) {
-    std::string text;
-    for (const auto& share : shares)
-        text += fmt::format(
-            "{}{}:{}:{}:{:d}", text.empty() ? "" : " ", share.holder, share.slots,
-            share.expires.time_since_epoch().count(), share.locked);
-    return text;
+void LimitUsage::remove_expired(Timestamp now) {
+    for (const auto& [prefix, list] : share_lists)
+        std::erase_if(this->*list, [&](const Share& share) { return share.expires <= now; });
 }
 
-std::vector<SlotShare> decode_shares(std::string_view text) {
-    std::vector<SlotShare> shares;
-    while (!text.empty()) {
-        auto entry = take_share_field(text, ' ');
-        const auto next = [&] { return parse_number<std::int64_t>(take_share_field(entry, ':')); };
-        const auto holder = next();
-        const auto slots = next();
-        const auto expires = next();
-        const auto locked = next();
-        if (holder && slots && *slots > 0 && expires && locked)
-            shares.push_back(
-                {*holder, std::min(*slots, max_limit), clamped_time<Timestamp::duration>(*expires),
-                 *locked != 0});
+std::string encode_usage(const LimitUsage& usage) {
+    std::vector<std::string> entries;
+    for (const auto& [prefix, list] : share_lists) {
+        for (const auto& share : usage.*list)
+            entries.push_back(fmt::format(
+                "{}{}:{}:{}:{:d}:{}:{}", prefix, share.holder, share.count,
+                share.expires.time_since_epoch().count(), share.locked, share.service,
+                share.spare));
     }
-    return shares;
+    if (usage.last_turn != Timestamp{})
+        entries.push_back(
+            fmt::format("{}{}", turn_prefix, usage.last_turn.time_since_epoch().count()));
+    return sql::joined(entries, " ");
 }
 
-std::string encode_turn(Timestamp last_turn) {
-    if (last_turn == Timestamp{}) return {};
-    return fmt::format("{}{}", turn_prefix, last_turn.time_since_epoch().count());
-}
-
-Timestamp decode_turn(std::string_view text) {
-    const auto start = text.find(turn_prefix);
-    if (start == std::string_view::npos) return {};
-    text.remove_prefix(start + turn_prefix.size());
-    const auto time = parse_number<std::int64_t>(take_share_field(text, ' '));
-    return clamped_time<Timestamp::duration>(time.value_or(0));
+LimitUsage decode_usage(std::string_view text) {
+    LimitUsage usage;
+    while (!text.empty()) {
+        const auto entry = take_share_field(text, ' ');
+        if (entry.starts_with(turn_prefix))
+            usage.last_turn = clamped_time<Timestamp::duration>(
+                parse_number<std::int64_t>(entry.substr(turn_prefix.size())).value_or(0));
+        const auto& [prefix, list] = *std::ranges::find_if(
+            share_lists, [&](const auto& one) { return entry.starts_with(one.first); });
+        if (const auto share = decode_share(entry.substr(prefix.size())))
+            (usage.*list).push_back(*share);
+    }
+    return usage;
 }
 
 } // namespace rowq::detail::admission

@@ -32,36 +32,45 @@ struct AccountId {
 // A positive hash of the key. On MySQL it ignores case and trailing spaces, as most columns do.
 [[nodiscard]] UsageRowId key_usage_row(db::Kind kind, std::string_view key);
 
-// The concurrency slots that one subscription holds.
-struct SlotShare {
+// What one subscription holds of a limit.
+struct Share {
     std::int64_t holder = 0;
-    std::int64_t slots = 0;
+    std::int64_t count = 0;
     Timestamp expires = {};
-    bool locked = false; // the share also ends with its holder's lock; see HolderLocks
+    bool locked = false;      // the share also ends with its holder's lock; see HolderLocks
+    std::int64_t service = 0; // the same for all subscriptions that can take the same jobs
+    std::int64_t spare = 0;   // how many of `count` it keeps in stock, without a job
 
-    bool operator==(const SlotShare&) const = default;
+    bool operator==(const Share&) const = default;
 };
+using Shares = std::vector<Share>;
+
+[[nodiscard]] std::int64_t total(const Shares& shares, std::int64_t Share::*part = &Share::count);
 
 // Times are by the database's clock.
 struct LimitUsage {
     Timestamp refilled_at = {}; // see TokenBucket
-    std::vector<SlotShare> shares = {};
-    Timestamp last_turn = {}; // see RateTurn
+    Timestamp last_turn = {};   // see RateTurn
+    Shares slots = {};
+    Shares waiting =
+        {}; // the services that have due jobs but no slot, in the order of their arrival
+    Shares stocks = {}; // see TokenStock
 
-    [[nodiscard]] std::int64_t slots() const noexcept;
+    [[nodiscard]] std::int64_t slots_in_use() const {
+        return total(slots) - total(slots, &Share::spare);
+    }
     // From this time on, the usage is the same as none.
     [[nodiscard]] Timestamp expiry() const noexcept;
+    void remove_expired(Timestamp now);
 
     bool operator==(const LimitUsage&) const = default;
 };
 
-// The stored form of the shares is "holder:slots:expiry:locked" for each, separated by spaces.
-[[nodiscard]] std::string encode_shares(const std::vector<SlotShare>& shares);
+// The stored form of all but `refilled_at` is a list of entries, separated by spaces. A share is its
+// members, separated by colons. The entries of `waiting`, `stocks` and `last_turn` begin with a name.
+[[nodiscard]] std::string encode_usage(const LimitUsage& usage);
 // Skips malformed entries, and ignores further fields, which a later version may add.
-[[nodiscard]] std::vector<SlotShare> decode_shares(std::string_view text);
-// The last turn follows the shares as " turn=time". Versions without turns skip it as malformed.
-[[nodiscard]] std::string encode_turn(Timestamp last_turn);
-[[nodiscard]] Timestamp decode_turn(std::string_view text);
+[[nodiscard]] LimitUsage decode_usage(std::string_view text);
 
 // A token bucket whose whole state is the time at which it is full again (the generic cell rate
 // algorithm). Each job takes one token. Does no I/O.
@@ -96,6 +105,7 @@ public:
     }
 
     [[nodiscard]] Timestamp refilled_at() const noexcept { return refilled_at_; }
+    [[nodiscard]] std::int64_t burst() const noexcept { return burst_; }
 
     [[nodiscard]] std::int64_t tokens() const noexcept {
         const Duration debt = std::max<Duration>(refilled_at_ - now_, lead_);

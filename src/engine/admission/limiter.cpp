@@ -1,6 +1,7 @@
 #include "engine/admission/limiter.hpp"
 
 #include "foundation/base/backoff.hpp"
+#include "foundation/base/stable_hash.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -12,8 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// How often a row is tried while other processes keep changing it first.
-constexpr int max_ledger_tries = 8;
+constexpr Backoff conflict_backoff{10ms, 200ms};
 
 // Bounds the size of a synchronization, apart from the accounts that claims ask for.
 constexpr std::size_t max_maintained_accounts = 1'000;
@@ -36,6 +36,8 @@ Limiter::Limiter(
       holder_locks_(holder_locks),
       book_(book),
       mutex_(mutex),
+      // The statement has the subscription's kinds and filters.
+      service_(static_cast<std::int64_t>(stable_hash({queue.plan.inspection.unfinished.text()}))),
       maintenance_(runtime, [this](Time now) { return maintain(now); }) {}
 
 Limiter::~Limiter() {
@@ -72,6 +74,9 @@ void Limiter::reserve(Lock& lock, Allowance& allowance) {
 void Limiter::serve_waiters(Lock& lock) {
     const auto waiters = std::exchange(waiters_, {});
     Demands demands;
+    const auto is_unanswered = [](const auto& one) {
+        return one.second.jobs > 0 && !one.second.grant;
+    };
     std::exception_ptr error;
     try {
         check_holder_lock(lock);
@@ -84,14 +89,15 @@ void Limiter::serve_waiters(Lock& lock) {
         }
         const Time now = queue_.timeline.now();
         for (auto& [id, demand] : demands)
-            demand.grant = book_.account(id).try_reserve(demand.jobs, now);
-        if (std::ranges::any_of(demands, [](const auto& entry) { return !entry.second.grant; }))
-            synchronize(lock, demands, lead);
+            demand.grant = book_.account(id).try_reserve(demand.jobs, now, lead);
+        if (std::ranges::any_of(demands, is_unanswered)) synchronize(lock, demands, lead);
     } catch (...) {
         error = std::current_exception();
     }
+    conflicts_ = std::ranges::any_of(demands, is_unanswered) ? std::min(conflicts_ + 1, 10) : 0;
     LimitAccount::Grant nothing{
-        .retry_at = queue_.timeline.now() + Backoff{10ms, 10ms}.delay(1, queue_.timeline.jitter())};
+        .retry_at = queue_.timeline.now() +
+                    conflict_backoff.delay(std::max(conflicts_, 1), queue_.timeline.jitter())};
     for (auto* waiter : waiters) {
         for (auto& [id, entry] : waiter->allowance.entries) {
             if (entry.asked == 0) continue;
@@ -114,7 +120,8 @@ bool Limiter::confirm(Lock& lock, const Allowance& allowance, bool promptly) {
     std::vector<AccountId> unverified;
     for (const auto& [id, entry] : allowance.entries) {
         const bool verified = entry.charged == 0 || book_.account(id).verified(now);
-        const bool refunds = entry.charged < entry.grant.jobs && entry.grant.rate;
+        const bool refunds =
+            entry.charged < entry.grant.jobs && entry.grant.rate && !entry.grant.from_stock;
         if (!verified) unverified.push_back(id);
         if (!verified || (promptly && refunds)) demands[id] = {};
     }
@@ -133,11 +140,12 @@ bool Limiter::confirm(Lock& lock, const Allowance& allowance, bool promptly) {
 void Limiter::flush(runtime::Deadline deadline) {
     Lock lock(mutex_);
     flushing_ = true;
+    for (auto& [id, one] : book_.accounts()) one.close();
     maintenance_.wake();
     std::min(deadline, runtime::Deadline::after(2s)).wait(line_.turn_ended, lock, [&] {
         return std::ranges::none_of(
             book_.accounts(), [now = queue_.timeline.now()](const auto& entry) {
-                return entry.second.needs_sync(now, true);
+                return entry.second.needs_sync(now);
             });
     });
 }
@@ -159,8 +167,8 @@ void Limiter::synchronize(Lock& lock, Demands& demands, LimitAccount::Duration l
     const std::size_t max_size = demands.size() + max_maintained_accounts;
     for (const auto& [id, one] : book_.accounts()) {
         if (demands.size() == max_size) break;
-        if (one.needs_sync(now, flushing_) || (!is_maintenance && one.joins_sync(now)))
-            demands.try_emplace(id, Demand{.required = is_maintenance});
+        if (one.needs_sync(now) || (!is_maintenance && one.joins_sync(now)))
+            demands.try_emplace(id);
     }
     try {
         update_rows(lock, demands, lead);
@@ -172,7 +180,6 @@ void Limiter::synchronize(Lock& lock, Demands& demands, LimitAccount::Duration l
     }
 }
 
-// A write returns the rows that others changed first, so each further try is one round trip.
 void Limiter::update_rows(Lock& lock, Demands& demands, LimitAccount::Duration lead) {
     auto& ledger = ledger_.value();
     std::vector<AccountId> ids;
@@ -184,36 +191,25 @@ void Limiter::update_rows(Lock& lock, Demands& demands, LimitAccount::Duration l
     // Under leases a crash frees no job before its lease ends, so slots need no holder's lock.
     if (has_slots && !has_holder_lock_ && queue_.table.strategy() != ClaimStrategy::lease)
         has_holder_lock_ = unlocked(lock, [&] { return holder_locks_.acquire(ledger); });
-    const LimitAccount::Holder holder{ledger.holder(), has_holder_lock_};
-    Time read_at = queue_.timeline.now();
-    auto rows = unlocked(lock, [&] { return ledger.read(ids); });
-    for (int tries = 0; tries < max_ledger_tries; ++tries) {
-        LimitLedger::Rows changed;
-        std::map<AccountId, LimitAccount::Update> updates;
-        for (const auto& [id, row] : rows) {
-            auto update =
-                book_.account(id).plan(row.usage, row.now, holder, demands[id].jobs, lead);
-            if (!update.changed) {
-                demands[id].grant =
-                    book_.account(id).commit(update, read_at, queue_.timeline.now());
-                continue;
-            }
-            changed[id] = {row.now, row.version, update.usage};
-            updates.emplace(id, std::move(update));
+    const LimitAccount::Holder holder{ledger.holder(), has_holder_lock_, service_};
+    const Time read_at = queue_.timeline.now();
+    const auto commit = [&](const AccountId& id, const LimitAccount::Update& update) {
+        demands[id].grant = book_.account(id).commit(update, read_at, queue_.timeline.now());
+    };
+    LimitLedger::Rows changed;
+    std::map<AccountId, LimitAccount::Update> updates;
+    for (const auto& [id, row] : unlocked(lock, [&] { return ledger.read(ids); })) {
+        auto update = book_.account(id).plan(row.usage, row.now, holder, demands[id].jobs, lead);
+        if (!update.changed) {
+            commit(id, update);
+            continue;
         }
-        if (changed.empty()) return;
-        const Time sent_at = queue_.timeline.now();
-        rows = unlocked(lock, [&] { return ledger.swap(changed); });
-        for (const auto& [id, update] : updates) {
-            if (!rows.contains(id))
-                demands[id].grant =
-                    book_.account(id).commit(update, read_at, queue_.timeline.now());
-        }
-        if (std::ranges::none_of(
-                rows, [&](const auto& row) { return demands[row.first].required; }))
-            return;
-        read_at = sent_at;
+        changed[id] = {row.now, row.version, update.usage};
+        updates.emplace(id, std::move(update));
     }
+    if (changed.empty()) return;
+    for (const auto& id : unlocked(lock, [&] { return ledger.swap(changed); }))
+        commit(id, updates.at(id));
 }
 
 // Claims report an outage, so failures are not reported here. Each account tries again later.

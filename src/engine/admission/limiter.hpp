@@ -20,6 +20,9 @@ namespace rowq::detail::admission {
 // trips, however many accounts it covers. It serves all claims that are waiting, and also renews,
 // polls and returns the slots of other accounts. A service does that while there are no claims.
 //
+// If another process has changed a row between the two round trips, its account gets nothing, and
+// the claim follows after a backoff. A second try at once would only spoil that of another process.
+//
 // The owner's mutex guards the book and this object. Call all methods but flush() with it. Those
 // that take the lock release it while they use the database.
 class Limiter {
@@ -52,8 +55,8 @@ private:
     // What a synchronization is to get from one account, and what it got.
     struct Demand {
         std::int64_t jobs = 0;
-        std::optional<LimitAccount::Grant> grant = {}; // empty: others kept changing the row first
-        bool required = true;                          // false: not worth another round trip
+        std::optional<LimitAccount::Grant> grant =
+            {}; // empty: another process changed the row first
     };
     using Demands = std::map<AccountId, Demand>;
     struct Waiter {
@@ -74,6 +77,7 @@ private:
     HolderLocks& holder_locks_;
     LimitBook& book_;
     std::mutex& mutex_;
+    const std::int64_t service_; // see LimitAccount
 
     // Only the owner of the turn grants jobs, erases accounts and uses the ledger.
     IoTurn::Line line_;
@@ -82,6 +86,7 @@ private:
     std::vector<Waiter*> waiters_;
     bool is_maintaining_ = false;
     Time last_sync_{};
+    int conflicts_ = 0; // claims in a row whose synchronization another process has spoilt
     bool flushing_ = false;
     runtime::Service maintenance_;
 };

@@ -62,7 +62,11 @@ Restrictions Planner::restrictions(Time now) const {
 
     auto wait = max_wait_in_slot;
     for (const auto& limit : limits_->all) {
-        if (limit.rate) wait = std::min(wait, TokenBucket::max_lead(*limit.rate));
+        const auto* account = limit.per_partition_key ? nullptr : book_.find({limit.queue});
+        if (account != nullptr)
+            wait = std::min(wait, account->max_lead());
+        else if (limit.rate)
+            wait = std::min(wait, TokenBucket::max_lead(*limit.rate));
     }
     restrictions.max_wait = wait;
     restrictions.settles_at_once = now < slots_reached_until_;
@@ -110,12 +114,18 @@ void Planner::apply_throttles(ClaimPlan& plan, Time now) {
     });
 }
 
+bool Planner::needs_due_jobs(const ClaimPlan& plan) const {
+    return std::ranges::any_of(plan.allowance.entries, [&](const auto& entry) {
+        const auto* const account = book_.find(entry.first);
+        return account == nullptr || !account->has_stock();
+    });
+}
+
 void Planner::fit_size(ClaimPlan& plan, Time now) {
     for (const auto& [id, entry] : plan.allowance.entries) {
         plan.size = std::min(plan.size, static_cast<std::size_t>(entry.grant.jobs));
         if (entry.grant.jobs == 0) hold_back(plan, id, entry.grant.retry_at);
-        if (entry.is_short || entry.grant.retry_at > now)
-            mark_reached(book_.account(id).is_full(), now);
+        if (entry.grant.retry_at > now) mark_reached(book_.account(id).is_full(), now);
     }
 }
 
@@ -213,6 +223,8 @@ void Planner::ask_for(ClaimPlan& plan, const claim::ClaimResult& claimed) const 
 Admitted Planner::admit(ClaimPlan& plan, claim::ClaimResult claimed, Time now) {
     Admitted result{std::move(claimed)};
     if (!plan.limits && plan.excluded.empty()) return result;
+    if (result.full && !result.rows.empty()) saw_due_jobs(now);
+    if (!result.full && plan.size > 0 && plan.retry_at == Time::max()) jobs_due_until_ = {};
     bool admitted = true;
     for (auto& job : std::exchange(result.rows, {})) {
         const bool excluded = is_excluded(plan, job->content);
@@ -253,8 +265,8 @@ void Planner::throttle_after(ClaimPlan& plan, const Content& job, bool rejected,
 void Planner::hold_back(ClaimPlan& plan, const AccountId& id, Time until) {
     plan.retry_at = std::min(plan.retry_at, until);
     if (plan.waits_for_slot) return;
-    const auto found = book_.accounts().find(id);
-    plan.waits_for_slot = found != book_.accounts().end() && found->second.is_full();
+    const auto* const account = book_.find(id);
+    plan.waits_for_slot = account != nullptr && account->is_full();
 }
 
 void Planner::wait_for_limit(const ClaimPlan& plan, Admitted& result, Time now) {

@@ -49,6 +49,11 @@ struct ClaimPlan {
     Time retry_at = Time::max();    // if a limit holds jobs back: when it may have room
     bool waits_for_slot = false;    // such a limit has no free slot
     std::uint64_t wake_ups = 0;     // how many preceded it
+
+    void cancel() noexcept {
+        size = 0;
+        allowance.entries.clear();
+    }
 };
 
 struct Admitted : claim::ClaimResult {
@@ -115,6 +120,9 @@ public:
     // With limits, a plan must end with admit(), even after an error. Throws `invalid_config` if a limit cannot
     // be enforced.
     [[nodiscard]] ClaimPlan begin(std::size_t jobs, Time now);
+    // Whether the caller must find a due job before it reserves anything, and otherwise cancel() the
+    // plan. The claims of idle workers would fill a small limit.
+    [[nodiscard]] bool needs_due_jobs(const ClaimPlan& plan) const;
     void fit_size(ClaimPlan& plan, Time now);
 
     // Divides `jobs` among the next keys. Empty if no key has a turn.

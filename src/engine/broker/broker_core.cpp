@@ -250,7 +250,8 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
             [this](consume::Consumer& full) {
                 if (started_) router_->notified().withdraw(full);
             },
-            [this] { router_->poller().start_ticking(); }, platform::signal_mask()},
+            [this](const auto& poll) { router_->poller().claim_returned(poll); },
+            platform::signal_mask()},
         pools.get_or_create(config.options->worker_pool));
     consumer->reporter().report({.kind = Event::Kind::opened});
     for (const auto& warning : opened.warnings) consumer->reporter().warn(warning.text());

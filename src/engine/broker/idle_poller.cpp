@@ -22,7 +22,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// How often the poller looks after consumers that have jobs, or that want a poll before the next routine one.
+// How often the poller looks after consumers that have jobs.
 constexpr auto tick = 250ms;
 
 // Minimum interval between the starts of polls triggered by external writes.
@@ -35,6 +35,11 @@ constexpr db::RunOptions poll_limits{
 
 // Every third poll also asks whether the server has become read-only.
 constexpr unsigned polls_per_probe = 3;
+
+// Any other poll goes with the table's last poll before it is due.
+bool is_early(const consume::PollPacer::Poll& poll) noexcept {
+    return poll.wait < control::TablePoll::interval;
+}
 
 // Keeps stale planner statistics from slowing down the tables that have a backlog.
 runtime::Time refresh_statistics(
@@ -87,7 +92,7 @@ void IdlePoller::start(control::TablePolls tables, std::unique_ptr<db::CommitWat
     if (changes_)
         commit_watcher_ = platform::start_thread(
             "rowq-commits", std::bind_front(&IdlePoller::watch_commits, this));
-    polling_.start(next_tick_);
+    polling_.start();
 }
 
 void IdlePoller::stop() noexcept {
@@ -97,7 +102,8 @@ void IdlePoller::stop() noexcept {
     statistics_.stop();
 }
 
-void IdlePoller::start_ticking() noexcept {
+void IdlePoller::claim_returned(const std::optional<consume::PollPacer::Poll>& poll) noexcept {
+    if (poll && is_early(*poll)) polling_.wake(poll->due);
     if (!is_ticking_.exchange(true)) polling_.wake(polling_.next_tick(tick));
 }
 
@@ -122,26 +128,33 @@ IdlePoller::Time IdlePoller::step(Time now) {
     if (has_external_write_.exchange(false)) poll(Occasion::external_write);
     if (now >= next_tick_) {
         next_tick_ = polling_.next_tick(tick);
-        for (const auto& consumer : consumers_) consumer->release_stale();
+        is_ticking_ = false; // first, so that no claim during the loop goes unnoticed
+        for (const auto& consumer : consumers_) {
+            if (consumer->release_stale()) is_ticking_ = true;
+        }
         report_recovery(database_, observer_);
-        if (now < next_table_poll_) poll(Occasion::tick);
     }
     if (now >= next_table_poll_) {
         next_table_poll_ = polling_.next_tick(control::TablePoll::interval);
         ++polls_since_probe_;
         poll(Occasion::table_poll);
         if (was_read_only()) {
-            for (const auto& consumer : consumers_) consumer->wake();
+            for (const auto& consumer : consumers_) consumer->wakeups().wake();
         }
         statistics_.start();
+    } else {
+        poll(Occasion::early_poll);
     }
-    is_ticking_ = false; // first, so that no claim between the check and the sleep goes unnoticed
-    const auto needs_tick = [&](const auto& one) {
-        return one->needs_attention_before(next_table_poll_ + tick);
-    };
-    if (std::ranges::none_of(consumers_, needs_tick)) return next_table_poll_;
-    is_ticking_ = true;
-    return next_tick_;
+    return std::min(next_early_poll(), is_ticking_ ? next_tick_ : next_table_poll_);
+}
+
+IdlePoller::Time IdlePoller::next_early_poll() const {
+    Time next = runtime::never;
+    for (const auto& consumer : consumers_) {
+        if (const auto poll = consumer->wakeups().next_poll(); poll && is_early(*poll))
+            next = std::min(next, poll->due);
+    }
+    return next;
 }
 
 // Whether the server was read-only since the last probe. An idle broker has to ask, because it may
@@ -172,24 +185,21 @@ std::vector<IdlePoller::Requests> IdlePoller::due_requests(Occasion occasion) co
     std::map<std::pair<std::string_view, std::string_view>, Group> groups;
     const auto now = database_.timeline().now();
     for (const auto& consumer : consumers_) {
-        const auto request = consumer->poll_request();
-        if (!request) {
-            if (database_changed) consumer->wake();
+        const auto poll = consumer->wakeups().next_poll();
+        if (database_changed && (!poll || poll->needs_claim)) consumer->wakeups().wake();
+        if (!poll) continue;
+        const bool is_due = is_early(*poll) ? poll->due <= now
+                                            : occasion == Occasion::table_poll &&
+                                                  poll->due <= now + control::TablePoll::interval;
+        if (poll->needs_claim) {
+            if (is_due) consumer->wakeups().poll_by_claim();
             continue;
         }
-        // A routine request goes with the table's last poll before it is due. One with a shorter
-        // interval goes with the last tick.
-        Time horizon = now;
-        if (consumer->config().options->poll_interval < control::TablePoll::interval)
-            horizon = now + tick;
-        else if (request->is_routine)
-            horizon =
-                occasion == Occasion::table_poll ? now + control::TablePoll::interval : Time::min();
         const auto& queue = consumer->queue();
         const auto name = queue.table.sharded() ? std::string_view(queue.name) : "";
         auto& group = groups[{queue.plan.inspection.due_queues.text(), name}];
-        group.due |= database_changed || request->due <= horizon;
-        group.requests.push_back({consumer.get(), request->epoch});
+        group.due |= database_changed || is_due;
+        group.requests.push_back({consumer.get(), poll->epoch});
     }
     std::vector<Requests> due;
     for (auto& [key, group] : groups) {
@@ -203,7 +213,13 @@ void IdlePoller::poll(Occasion occasion) {
     if (occasion == Occasion::table_poll) {
         for (const auto& [name, table] : tables_) poll_together(name, *table, due);
     }
-    for (const auto& requests : due) poll_alone(requests);
+    for (const auto& requests : due) {
+        // For a single queue, a claim costs as much as the question, and needs no second round trip.
+        if (occasion == Occasion::early_poll && requests.size() == 1)
+            requests.front().consumer->wakeups().poll_by_claim();
+        else
+            poll_alone(requests);
+    }
 }
 
 // Leaves out the statements that are likely to block or fail, as those for other nodes of Citus may.
@@ -251,7 +267,7 @@ void IdlePoller::poll_alone(const Requests& requests) {
         const auto& reporter = requests.front().consumer->reporter();
         const Error error = reporter.to_error(std::current_exception(), "poll");
         if (error.cause() != ErrorCause::lock_not_available) reporter.report_error(error);
-        for (const auto& request : requests) request.consumer->poll_failed(error);
+        for (const auto& request : requests) request.consumer->wakeups().poll_failed(error);
     }
 }
 
@@ -269,7 +285,7 @@ void IdlePoller::deliver(const Requests& requests, const db::Result& due_queues)
     for (const Value& index : due_queues.values)
         due.at(static_cast<std::size_t>(as_integer(index).value())) = true;
     for (std::size_t i = 0; i < requests.size(); ++i)
-        requests[i].consumer->poll_finished(due[i], requests[i].epoch);
+        requests[i].consumer->wakeups().poll_finished(due[i], requests[i].epoch);
 }
 
 } // namespace rowq::detail::broker

@@ -16,9 +16,10 @@ namespace rowq::detail::broker {
 using Consumers = std::vector<std::unique_ptr<consume::Consumer>>;
 
 // Sends one round trip per table and second. It asks for the due jobs of all queues, so a thousand idle
-// subscriptions cost little more than one, and it carries the questions of the table's TablePoll. The
-// poller also has consumers release prefetched jobs that have gone stale, notices a failover, and
-// reports when the pool has reconnected.
+// subscriptions cost little more than one, and it carries the questions of the table's TablePoll. A
+// subscription that wants an earlier poll gets one more, for all queues of its table. The poller also
+// has consumers release prefetched jobs that have gone stale, notices a failover, and reports when
+// the pool has reconnected.
 class IdlePoller {
 public:
     // `consumers` must outlive this object and not change.
@@ -30,9 +31,8 @@ public:
     // of threads.
     void start(control::TablePolls tables, std::unique_ptr<db::CommitWatcher> changes);
     void stop() noexcept;
-    // Call after a claim, under any mutex. The poller then looks after the consumers several times a second, until
-    // none of them needs that.
-    void start_ticking() noexcept;
+    // Call after each claim, under any mutex, with the poll that its subscription wants next.
+    void claim_returned(const std::optional<consume::PollPacer::Poll>& poll) noexcept;
 
 private:
     struct Request {
@@ -42,11 +42,12 @@ private:
 
     using Requests = std::vector<Request>; // that one statement answers
     using Time = runtime::Time;
-    enum class Occasion : std::uint8_t { tick, table_poll, external_write };
+    enum class Occasion : std::uint8_t { early_poll, table_poll, external_write };
 
     [[nodiscard]] Time step(Time now);
     void watch_commits(const std::stop_token& stop);
     [[nodiscard]] bool was_read_only();
+    [[nodiscard]] Time next_early_poll() const;
     [[nodiscard]] std::vector<Requests> due_requests(Occasion occasion) const;
     void poll(Occasion occasion);
     // Removes from `due` the requests that it has answered.
@@ -64,7 +65,7 @@ private:
     std::unique_ptr<db::CommitWatcher> changes_;
     platform::PollableFlag stopped_;
     std::atomic<bool> has_external_write_ = false;
-    std::atomic<bool> is_ticking_ = false;
+    std::atomic<bool> is_ticking_ = false; // some consumer may have jobs
     const std::optional<sql::Statement> read_only_ = sql::dialect_for(database_.kind()).read_only();
     Time last_read_only_check_ = database_.timeline().now();
     unsigned polls_since_probe_ = 0;

@@ -34,8 +34,14 @@ NotifiedQueues::NotifiedQueues(
                            notify::Rota(member_id_)});
 }
 
-void NotifiedQueues::receive(std::span<const db::Notification> notifications) {
-    std::map<consume::Consumer*, bool> turns; // of the consumers that may have new jobs
+// The polls of a pause keep pace with the jobs that they find. A queue without a free worker finds
+// none, so its notifications must not cause a pause that would delay the process's other queues.
+std::size_t NotifiedQueues::receive(std::span<const db::Notification> notifications) {
+    struct News {
+        std::size_t jobs = 0;
+        bool has_turn = false;
+    };
+    std::map<consume::Consumer*, News> news; // of the consumers that may have new jobs
     const auto now = timeline_.now();
     std::unique_lock lock(mutex_);
     for (const auto& [channel, payload] : notifications) {
@@ -43,28 +49,51 @@ void NotifiedQueues::receive(std::span<const db::Notification> notifications) {
             channel == notify::rota_channel ? notify::Announcement::parse(payload) : std::nullopt;
         for (auto& [consumer, its] : subscribers_) {
             const auto& queue = consumer->config().queue;
-            if (announcement && announcement->rota == its.rota_id &&
-                its.rota.hear(*announcement, now))
-                turns[consumer] = true;
-            else if (
-                channel == its.channel && (payload == queue || payload.empty() || queue.empty()))
-                turns[consumer] |= its.rota.hear_job(now);
+            if (announcement && announcement->rota == its.rota_id && !is_paused_) {
+                if (its.rota.hear(*announcement, now)) news[consumer].has_turn = true;
+            } else if (
+                channel == its.channel && (payload == queue || payload.empty() || queue.empty())) {
+                ++news[consumer].jobs;
+                news[consumer].has_turn |= its.rota.hear_job(now);
+            }
         }
     }
     lock.unlock();
-    for (const auto& [consumer, has_turn] : turns) {
+    std::size_t jobs = 0;
+    for (const auto& [consumer, its] : news) {
         using enum consume::Scheduler::Load;
-        const auto load = consumer->load();
-        if (has_turn) consumer->wake();
-        if (load == idle || (load == full && has_turn)) announce(*consumer, load == idle);
+        const auto load = consumer->wakeups().load();
+        if (load != full || subscribers_.size() == 1) jobs += its.jobs;
+        if (is_paused_) continue;
+        if (its.has_turn) consumer->wakeups().wake();
+        if (load == idle || (load == full && its.has_turn)) announce(*consumer, load == idle);
     }
+    return std::min(jobs, notifications.size()); // one notification may concern many queues
 }
 
-void NotifiedQueues::wake_all() {
+void NotifiedQueues::pause() {
+    is_paused_ = true;
+    for (const auto& [consumer, its] : subscribers_) {
+        withdraw(*consumer);
+        consumer->wakeups().set_notifications(consume::PollPacer::Notifications::paused);
+    }
+    start_afresh();
+}
+
+void NotifiedQueues::resume() {
+    if (std::exchange(is_paused_, false)) {
+        for (const auto& [consumer, its] : subscribers_)
+            consumer->wakeups().set_notifications(consume::PollPacer::Notifications::arrive);
+    }
+    start_afresh();
+}
+
+// For when notifications are missed.
+void NotifiedQueues::start_afresh() {
     std::unique_lock lock(mutex_);
     for (auto& one : subscribers_) one.second.rota.forget();
     lock.unlock();
-    for (const auto& one : subscribers_) one.first->wake();
+    for (const auto& one : subscribers_) one.first->wakeups().wake();
 }
 
 void NotifiedQueues::announce(consume::Consumer& consumer, bool is_free) {

@@ -20,9 +20,10 @@ public:
         runtime::Timeline timeline, std::span<const std::unique_ptr<consume::Consumer>> consumers,
         notify::Notifier& notifier);
 
-    void receive(std::span<const db::Notification> notifications);
-    // Call when notifications may have been missed.
-    void wake_all();
+    // The listener calls these three, one at a time; see Listener::Callbacks.
+    [[nodiscard]] std::size_t receive(std::span<const db::Notification> notifications);
+    void pause();
+    void resume();
     // Leaves the consumer's due jobs to other processes. May be called under its mutex.
     void withdraw(consume::Consumer& consumer) { announce(consumer, false); }
 
@@ -33,11 +34,13 @@ private:
         notify::Rota rota;
     };
 
+    void start_afresh();
     void announce(consume::Consumer& consumer, bool is_free);
 
     const runtime::Timeline timeline_;
     notify::Notifier& notifier_;
     const std::uint64_t member_id_;
+    bool is_paused_ = false;
     std::mutex mutex_; // guards the rotas, and is never held during a call to a consumer
     std::map<consume::Consumer*, Subscriber> subscribers_;
 };

@@ -63,8 +63,9 @@ void WakeRouter::listen() {
     listener_ = std::make_unique<notify::Listener>(
         database_, channels, interval,
         notify::Listener::Callbacks{
-            .received = [this](auto notifications) { notified_.receive(notifications); },
-            .reconnected = [this] { notified_.wake_all(); },
+            .received = [this](auto notifications) { return notified_.receive(notifications); },
+            .paused = [this] { notified_.pause(); },
+            .resumed = [this] { notified_.resume(); },
             .lost = report,
             .poll_only = [this] { fall_back_to_polling(notify::poll_only_warning); }});
 }
@@ -78,7 +79,8 @@ void WakeRouter::watch_changes() try {
 
 void WakeRouter::fall_back_to_polling(std::string_view warning) const {
     if (!warning.empty()) observer_.on({.kind = Event::Kind::warning, .text = warning});
-    for (const auto& consumer : consumers_) consumer->enable_adaptive_polling();
+    for (const auto& consumer : consumers_)
+        consumer->wakeups().set_notifications(consume::PollPacer::Notifications::none);
 }
 
 void WakeRouter::start_polling(const control::TablePolls& tables) {
@@ -96,11 +98,11 @@ void WakeRouter::stop() {
 void WakeRouter::wake(std::string_view table, std::string_view queue) const {
     const std::pair<std::string_view, std::string_view> all(table, ""), first(table, queue);
     if (const auto found = queues_.find(all); found != queues_.end() && !queue.empty())
-        found->second->wake();
+        found->second->wakeups().wake();
     for (auto found = queues_.lower_bound(first); found != queues_.end(); ++found) {
         if (found->first.first != table) return;
         if (!queue.empty() && found->first.second != queue) return;
-        found->second->wake();
+        found->second->wakeups().wake();
     }
 }
 

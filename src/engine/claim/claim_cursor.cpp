@@ -14,6 +14,10 @@ namespace {
 constexpr std::chrono::seconds routine_probe_pause{7};
 // A busy queue has more late commits, so this many successful claims share the cost of an earlier probe.
 constexpr std::uint64_t finds_per_probe = 32;
+// Behind a backlog, no claim comes back empty to show that an urgent job lies before the cursor. Without
+// a notification, this pause lets that job start within a second.
+constexpr std::chrono::milliseconds backlog_probe_pause{400};
+constexpr int backlog_claims = 2;
 // Scans may also be slow because of the network or the disk, so bloat is looked for only this often.
 constexpr std::chrono::seconds bloat_check_pause{5};
 
@@ -47,6 +51,8 @@ void ClaimCursor::finish(const Start& start, Cursor last, bool full, Time now) {
     if (bloated_)
         want_probe(
             last && ++finds_since_probe_ >= finds_per_probe ? interval : routine_probe_pause);
+    full_claims_ = full ? std::min(full_claims_ + 1, backlog_claims) : 0;
+    if (bloated_ && full_claims_ == backlog_claims) want_probe(backlog_probe_pause);
     if (start.seeks_job && !last) {
         has_missed_ = true;
         want_probe(pause_after_miss_);
@@ -64,7 +70,7 @@ void ClaimCursor::finish(const Start& start, Cursor last, bool full, Time now) {
 
 void ClaimCursor::request_rescan() noexcept {
     rescan_requested_ = true;
-    if (bloated_) want_probe(routine_probe_pause);
+    if (bloated_) want_probe(full_claims_ == backlog_claims ? interval : routine_probe_pause);
 }
 
 void ClaimCursor::want_probe(Time::duration pause) noexcept {

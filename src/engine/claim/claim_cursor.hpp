@@ -21,8 +21,8 @@ namespace rowq::detail::claim {
 //
 // If such scans are slow, a probe reads the head in the background. While it finds the head
 // bloated, claims keep the cursor even when idle. Further probes take the place of rescans, and move
-// the cursor to the first due job. Each reads the whole head, so they are rare, unless the queue is busy
-// or a wake-up has announced a job that the claim did not find.
+// the cursor to the first due job. Each reads the whole head, so they are rare, unless the queue is busy,
+// a wake-up has announced a job that the claim did not find, or a backlog could overtake an urgent job.
 //
 // Times only decide how soon a job is found. Slow rescans and probes take a fifth of the time at most.
 //
@@ -81,6 +81,7 @@ private:
 
     std::uint64_t slow_scans_ = 0; // in a row
     bool bloated_ = false;
+    int full_claims_ = 0; // in a row, up to the two that show a backlog
     std::uint64_t finds_since_probe_ = 0;
     std::optional<Time::duration> probe_pause_; // a probe is wanted this long after the last one
     bool has_missed_ = false;                   // a wake-up has found nothing since the last probe

@@ -90,8 +90,11 @@ Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed)
         .blocked = claimed.blocked,
         .rescan_at = claimed.rescan_at,
         .limited_until = claimed.limited_until};
+    const Timestamp now = queue_.clock.now();
     for (auto& held : claimed.rows) {
         result.bytes += size_in_bytes(held->content);
+        if (const auto due_at = held->content.due_at)
+            result.longest_wait = std::max(result.longest_wait, std::optional(now - *due_at));
         auto job = make_job(std::move(held));
         if (config_.attach) job->attach(config_.attach(job->content, false));
         job->record = config_.recorder->begin(config_.table, job->content);

@@ -1,9 +1,7 @@
 // The worker loop of a subscription, and its shutdown.
 #include "engine/consume/consumer.hpp"
 
-#include "engine/consume/inbox.hpp"
 #include "engine/consume/scheduler_setup.hpp"
-#include "engine/control/table_poll.hpp"
 #include "foundation/platform/threads.hpp"
 
 #include <fmt/format.h>
@@ -14,13 +12,6 @@
 namespace rowq::detail::consume {
 
 using namespace std::chrono_literals;
-
-namespace {
-
-// A subscription with a shorter poll interval polls by itself: the IdlePoller is too imprecise.
-constexpr auto min_shared_poll_interval = 500ms;
-
-} // namespace
 
 Consumer::Consumer(
     const SubscriptionConfig& config, claim::Queue queue, BrokerContext context,
@@ -43,10 +34,13 @@ Consumer::Consumer(
       pool_(std::move(pool)),
       scheduler_(scheduler_config(config, queue_, *claims_, admission_.restrictions({}))),
       workers_(
-          {.max_workers = worker_count(*config.options),
-           .polls_itself = polls_itself(),
-           .timeline = queue_.timeline},
-          context_.threads, context_.idle_workers, [this] { work(); }) {
+          {.max_workers = worker_count(*config.options), .timeline = queue_.timeline},
+          context_.threads, context_.idle_workers, [this] { work(); }),
+      wakeups_(
+          shared_, queue_, *claims_, admission_, claim_errors_, delivery_history_,
+          config.options->drain || config.options->checks_readiness_while_idle ||
+              claimer_.waits_for_batches()) {
+    if (inbox_ != nullptr) outlet_.emplace(shared_, *inbox_, admission_, runner_, queue_.timeline);
     const auto unused = std::make_shared<std::promise<void>>(); // libc++ copies the deleter
     completer_unused_ = unused->get_future();
     completer_handle_.reset(&completer_, [unused](Completer*) { unused->set_value(); });
@@ -91,7 +85,7 @@ claim::ClaimCallbacks Consumer::claim_callbacks() {
 }
 
 void Consumer::start() {
-    if (inbox_ != nullptr) inbox_->open(*this);
+    if (outlet_) inbox_->open(*outlet_);
     const std::lock_guard lock(mutex_);
     if (workers_.size() == 0) workers_.start_worker(); // a wake-up may have started one already
 }
@@ -117,7 +111,7 @@ void Consumer::work() {
         if (std::holds_alternative<Scheduler::Exit>(action)) break;
         if (const auto* wait = std::get_if<Scheduler::Wait>(&action)) {
             handler_mask.reset();
-            signal_receivers(now);
+            if (outlet_) outlet_->signal(now);
             changed_.notify_all();
             if (workers_.wait(lock, wait->until, *idle_since)) continue;
             break;
@@ -155,57 +149,6 @@ void Consumer::run_task(Lock& lock, JobList jobs) {
     if (chained) finish_claim(lock, chained->claim, std::move(*reply));
 }
 
-void Consumer::receive(std::size_t max, runtime::Deadline deadline) {
-    Lock lock(mutex_);
-    for (Time now = queue_.timeline.now();; now = queue_.timeline.now()) {
-        if (const auto jobs = scheduler_.pull(std::min(max, free_shared_workers()), now);
-            !jobs.empty()) {
-            dispatch(now); // the next claim need not wait for the decoding
-            lock.unlock();
-            const std::size_t kept = runner_.hand_over(jobs);
-            lock.lock();
-            scheduler_.handed_over(jobs);
-            if (kept > 0) return;
-        } else if (deadline.has_passed() || scheduler_.stopping() || scheduler_.drained()) {
-            scheduler_.leave_demand(max);
-            return dispatch(now);
-        } else {
-            scheduler_.add_demand(max);
-            dispatch(now);
-            std::min(deadline, queue_.timeline.deadline(scheduler_.next_start_time()))
-                .wait(receivable_, lock);
-            scheduler_.remove_demand(max);
-        }
-    }
-}
-
-// The descriptor is also readable while there is no demand, because only a call can create that.
-void Consumer::signal_receivers(Time now) noexcept {
-    if (inbox_ == nullptr) return;
-    const bool returns =
-        scheduler_.next_start_time() <= now || scheduler_.stopping() || scheduler_.drained();
-    if (returns) receivable_.notify_all();
-    const bool readable = returns || scheduler_.demand() == 0;
-    if (readable == std::exchange(inbox_is_readable_, readable)) return;
-    if (readable)
-        inbox_->readable.set();
-    else
-        inbox_->readable.clear();
-}
-
-void Consumer::set_suspended(bool suspended) {
-    const std::lock_guard lock(mutex_);
-    const Time now = queue_.timeline.now();
-    admission_.set_suspended(suspended);
-    scheduler_.set_restrictions(admission_.restrictions(now));
-    dispatch(now);
-}
-
-bool Consumer::has_ended() const {
-    const std::lock_guard lock(mutex_);
-    return scheduler_.stopping() || scheduler_.drained();
-}
-
 void Consumer::prepare_claim(Scheduler::Claim& claim, Time now) {
     if (claimer_.prepare(claim, scheduler_.jobs(), now) || claim.seeks_suspect) admission_.wake();
 }
@@ -213,23 +156,20 @@ void Consumer::prepare_claim(Scheduler::Claim& claim, Time now) {
 void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, Claimer::Reply reply) {
     const Time now = queue_.timeline.now();
     if (!std::exchange(has_claimed_, true)) changed_.notify_all();
-    context_.on_claim();
     auto* result = std::get_if<Scheduler::ClaimResult>(&reply);
     if (result == nullptr) {
         context_.on_full(*this);
-        return scheduler_.claim_failed(claim, std::get<Scheduler::ClaimFailure>(reply), now);
+        scheduler_.claim_failed(claim, std::get<Scheduler::ClaimFailure>(reply), now);
+        return context_.on_claim(scheduler_.pacer().next_poll());
     }
     const bool found_jobs = !result->jobs.empty() || !result->rejected.empty();
     scheduler_.claim_succeeded(claim, std::move(*result), now);
     if (scheduler_.pacer().is_active() &&
-        scheduler_.load(now, free_shared_workers()) == Scheduler::Load::full)
+        scheduler_.load(now, shared_.free_shared_workers()) == Scheduler::Load::full)
         context_.on_full(*this);
     scheduler_.set_restrictions(admission_.restrictions(now));
-    scheduler_.pacer().poll_by(delivery_history_.next_expiry());
-    // The broker's poll would read a bloated head, which a claim skips.
-    const bool is_bloated = claims_->has_bloated_head();
-    scheduler_.pacer().share_polls(!polls_itself() && !is_bloated);
-    workers_.keep_timer(is_bloated || (admission_.limited() && scheduler_.rescan_pending()));
+    scheduler_.pacer().claim_by(delivery_history_.next_expiry());
+    context_.on_claim(scheduler_.pacer().next_poll());
     if (found_jobs || scheduler_.rescan_pending() || scheduler_.stopping()) return;
 
     const bool idle = scheduler_.idle();
@@ -249,7 +189,7 @@ void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
     if (!idle || !config_.options->drain || !inspector_.is_drained(filter)) return;
     Lock lock(mutex_);
     if (!scheduler_.mark_drained(epoch)) return;
-    signal_receivers(queue_.timeline.now());
+    if (outlet_) outlet_->signal(queue_.timeline.now());
     lock.unlock();
     context_.on_drained();
 } catch (...) {
@@ -266,7 +206,7 @@ void Consumer::dispatch(Time now) noexcept {
 }
 
 void Consumer::wake_threads(Time now) noexcept {
-    signal_receivers(now);
+    if (outlet_) outlet_->signal(now);
     changed_.notify_all();
     if (!scheduler_.stopping())
         workers_.dispatch(scheduler_.next_action_time(now), now, scheduler_.occupied_workers());
@@ -327,7 +267,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
                                             : !scheduler_.jobs().find_started(job.id());
     const bool frees_group = job.leave_fifo_group() && queue_.table.all_fifo_groups();
-    if (due_again || frees_group) wake_locked(true);
+    if (due_again || frees_group) wakeups_.wake_locked();
     dispatch(now);
     unlock_and_release(lock);
 }
@@ -341,38 +281,13 @@ void Consumer::on_lost(const Id& id) {
     if (job && job->lost()) as_job(job).free_connection();
 }
 
-void Consumer::wake() {
-    const std::lock_guard lock(mutex_);
-    wake_locked(true);
-    dispatch(queue_.timeline.now());
-}
-
-Scheduler::Load Consumer::load() const {
-    const std::lock_guard lock(mutex_);
-    return scheduler_.load(queue_.timeline.now(), free_shared_workers());
-}
-
-// `may_be_early`: the new job may not look due yet, if the database's clock is ahead of ours.
-void Consumer::wake_locked(bool may_be_early) {
-    if (may_be_early && queue_.table.has(Role::due_at) &&
-        queue_.dialect.capabilities().has_own_clock)
-        scheduler_.pacer().expect_clock_skew();
-    admission_.wake();
-    scheduler_.wake();
-}
-
-void Consumer::enable_adaptive_polling() {
-    const std::lock_guard lock(mutex_);
-    scheduler_.pacer().enable_adaptive_polling();
-}
-
 void Consumer::set_paused(bool paused, const admission::Admission::Names& groups) {
     Lock lock(mutex_);
     const bool was_paused = admission_.paused();
     if (!admission_.set_pauses(paused, groups)) return;
     const Time now = queue_.timeline.now();
     scheduler_.set_restrictions(admission_.restrictions(now));
-    if (!paused) wake_locked(false);
+    if (!paused) wakeups_.wake_locked();
     if (has_claimed_ || paused != was_paused)
         dispatch(now); // or the broker may not have started yet
     unlock_and_release(lock);
@@ -469,69 +384,21 @@ Consumer::Time Consumer::held_until() const {
     return std::min(scheduler_.held_until(), redelivery);
 }
 
-bool Consumer::polls_itself() const noexcept {
-    const auto& options = *config_.options;
-    return options.drain || claimer_.waits_for_batches() || options.checks_readiness_while_idle ||
-           options.poll_interval < min_shared_poll_interval;
-}
-
-// A routine poll is wanted even if all workers are busy, so that the first free one knows of the jobs.
-std::optional<Consumer::PollRequest> Consumer::poll_request() const {
-    const std::lock_guard lock(mutex_);
-    if (scheduler_.stopping() || admission_.paused()) return std::nullopt;
-    if (const auto routine = scheduler_.pacer().awaited_poll())
-        return PollRequest{*routine, scheduler_.pacer().epoch(), true};
-    const Time due = scheduler_.next_claim_time();
-    if (due == Time::max() || !workers_.lacks_free_worker(scheduler_.busy_workers()))
-        return std::nullopt;
-    return PollRequest{due, scheduler_.pacer().epoch()};
-}
-
-void Consumer::poll_finished(bool jobs_are_due, WakeEpoch epoch) {
-    if (!jobs_are_due) claim_errors_.poll_found_nothing();
-    const std::lock_guard lock(mutex_);
-    const Time now = queue_.timeline.now();
-    const Time expiry = delivery_history_.next_expiry();
-    if (jobs_are_due || expiry <= now) {
-        wake_locked(false);
-    } else if (
-        scheduler_.pacer().awaited_poll() ? epoch == scheduler_.pacer().epoch()
-                                          : workers_.lacks_free_worker(scheduler_.busy_workers())) {
-        scheduler_.poll_found_nothing(epoch, now);
-        scheduler_.pacer().poll_by(expiry);
-    }
-    dispatch(now);
-}
-
-void Consumer::poll_failed(const Error& error) {
-    claim_errors_.poll_failed(error);
-    const std::lock_guard lock(mutex_);
-    const Time now = queue_.timeline.now();
-    if (error.cause() == ErrorCause::read_only) scheduler_.pacer().shorten_backoff();
-    scheduler_.poll_failed(now);
-    dispatch(now);
-}
-
-void Consumer::release_stale() {
+bool Consumer::release_stale() {
     Lock lock(mutex_);
     const Time now = queue_.timeline.now();
     scheduler_.release_stale(now);
-    if (rebalance(now) || scheduler_.next_start_time() <= now || inbox_ != nullptr) dispatch(now);
+    dispatch(now);
+    const bool has_work = !scheduler_.idle();
     unlock_and_release(lock);
-}
-
-bool Consumer::needs_attention_before(Time time) const {
-    const std::lock_guard lock(mutex_);
-    if (!scheduler_.idle()) return true;
-    const bool polls_often = config_.options->poll_interval < control::TablePoll::interval;
-    return scheduler_.is_open() && (polls_often || scheduler_.pacer().next_claim() < time);
+    return has_work;
 }
 
 void Consumer::stop_scheduling() {
     const std::lock_guard lock(mutex_);
     scheduler_.stop();
     context_.on_full(*this);
-    signal_receivers(queue_.timeline.now());
+    if (outlet_) outlet_->signal(queue_.timeline.now());
     workers_.wake_all();
     changed_.notify_all();
 }

@@ -6,11 +6,13 @@
 #include "engine/consume/claim_errors.hpp"
 #include "engine/consume/claimer.hpp"
 #include "engine/consume/completer.hpp"
+#include "engine/consume/outlet.hpp"
 #include "engine/consume/queue_inspector.hpp"
 #include "engine/consume/scheduler.hpp"
 #include "engine/consume/shared_pool.hpp"
 #include "engine/consume/subscription_config.hpp"
 #include "engine/consume/task_runner.hpp"
+#include "engine/consume/wakeups.hpp"
 #include "engine/consume/worker_threads.hpp"
 
 #include <rowq/health.hpp>
@@ -43,7 +45,8 @@ struct BrokerContext {
     std::function<void(std::string_view table, std::string_view group)> wake;
     // Called under a consumer's mutex when it may be leaving due jobs behind.
     std::function<void(Consumer&)> on_full;
-    std::function<void()> on_claim; // called under a consumer's mutex when a claim has returned
+    // Called under a consumer's mutex when a claim has returned, with the poll that must follow.
+    std::function<void(const std::optional<PollPacer::Poll>&)> on_claim;
     // The signals that a worker blocks while it calls handlers, whose child processes inherit the mask.
     sigset_t handler_signal_mask;
 };
@@ -69,22 +72,12 @@ public:
     void start();
     void wait_for_first_claim(std::chrono::milliseconds timeout);
 
-    // Call when new jobs may be due, to trigger a claim.
-    void wake();
-    [[nodiscard]] Scheduler::Load load() const;
-    void enable_adaptive_polling();
     // Reports a change to the observer. Pausing releases the jobs that have not started.
     // `groups` are the paused FIFO groups of a subscription to all of them.
     void set_paused(bool paused, const admission::Admission::Names& groups = {});
     // Returns whether the limits have changed. That releases the jobs that have not started.
     bool set_limits(
         const admission::Limits& limits, const std::shared_ptr<const sql::LimitSql>& sql);
-
-    // For a subscription with an Inbox. receive() calls the handler on this thread with up to `max`
-    // jobs, and returns once it has done so, or at the deadline. None of these waits for the database.
-    void receive(std::size_t max, runtime::Deadline deadline);
-    void set_suspended(bool suspended);
-    [[nodiscard]] bool has_ended() const;
 
     struct Status {
         SubscriptionHealth health;
@@ -98,6 +91,7 @@ public:
     [[nodiscard]] Status status() const;
     [[nodiscard]] JobSupervisor& supervisor() noexcept { return supervisor_; }
     [[nodiscard]] admission::Admission& admission() noexcept { return admission_; }
+    [[nodiscard]] Wakeups& wakeups() noexcept { return wakeups_; }
 
     [[nodiscard]] const SubscriptionConfig& config() const noexcept { return config_; }
     [[nodiscard]] const claim::Queue& queue() const noexcept { return queue_; }
@@ -111,22 +105,10 @@ public:
     [[nodiscard]] Time held_until() const;
     [[nodiscard]] bool is_worker_thread() const noexcept { return current_ == this; }
 
-    // Whether the subscription needs more frequent or more precise polls than the broker's.
-    [[nodiscard]] bool polls_itself() const noexcept;
-    // Any other asks the broker for its routine polls, and for earlier ones while it has no free worker.
-    struct PollRequest {
-        Time due;
-        WakeEpoch epoch;
-        bool is_routine = false; // only the poll interval calls for it
-    };
-    [[nodiscard]] std::optional<PollRequest> poll_request() const;
-    void poll_finished(bool jobs_are_due, WakeEpoch epoch);
-    void poll_failed(const Error& error);
-    // Releases unstarted jobs that lost their claim or waited too long for a worker. Call it
-    // several times a second: the workers cannot do this while they are all busy.
-    void release_stale();
-    // Whether release_stale() or a poll other than the table's may be needed before `time`.
-    [[nodiscard]] bool needs_attention_before(Time time) const;
+    // Releases unstarted jobs that lost their claim or waited too long for a worker, which the workers
+    // cannot do while they are all busy. Call it several times a second, until it returns false
+    // because no job or claim is in flight.
+    bool release_stale();
 
     // The steps of a shutdown, in order. The waits return false at their deadline.
     void stop_scheduling();
@@ -153,14 +135,9 @@ private:
     void report_unless_stopping(const Error& error) const;
     [[nodiscard]] JobList started_jobs() const;
 
-    void wake_locked(bool may_be_early);
-    [[nodiscard]] std::size_t free_shared_workers() const noexcept {
-        return pool_ ? pool_->free_workers() : SIZE_MAX;
-    }
     [[nodiscard]] bool outcome_may_wait(const Job& job, Completer::Caller caller) const;
-    void wake_threads(Time now) noexcept;     // needs the lock
-    void dispatch(Time now) noexcept;         // needs the lock
-    void signal_receivers(Time now) noexcept; // needs the lock
+    void wake_threads(Time now) noexcept; // needs the lock
+    void dispatch(Time now) noexcept;     // needs the lock
     bool rebalance(Time now) noexcept { return pool_ && pool_->rebalance(scheduler_, now); }
     void unlock_and_release(Lock& lock) noexcept;
 
@@ -198,8 +175,10 @@ private:
     Scheduler scheduler_;
     WorkerThreads workers_;
     bool has_claimed_ = false;
-    std::condition_variable receivable_;
-    bool inbox_is_readable_ = false;
+    const SharedScheduler shared_{
+        mutex_, scheduler_, pool_.get(), [this](Time now) { dispatch(now); }};
+    Wakeups wakeups_;
+    std::optional<Outlet> outlet_; // with an inbox
 };
 
 } // namespace rowq::detail::consume

@@ -1,6 +1,6 @@
 #include "engine/consume/inbox.hpp"
 
-#include "engine/consume/consumer.hpp"
+#include "engine/consume/outlet.hpp"
 #include "foundation/runtime/deadline.hpp"
 
 #include <rowq/receiver.hpp>
@@ -13,14 +13,14 @@ namespace rowq::detail {
 
 namespace consume {
 
-// Keeps the consumer alive. `consumer` is null if the inbox is not open by the deadline.
+// Keeps the outlet alive. `outlet` is null if the inbox is not open by the deadline.
 class Inbox::Visit {
 public:
     explicit Visit(Inbox& inbox, runtime::Deadline deadline = {}) : inbox_(inbox) {
         std::unique_lock lock(inbox.mutex_);
         deadline.wait(
-            inbox.changed_, lock, [&] { return inbox.consumer_ != nullptr || inbox.closed_; });
-        std::tie(consumer, was_closed) = std::pair(inbox.consumer_, inbox.closed_);
+            inbox.changed_, lock, [&] { return inbox.outlet_ != nullptr || inbox.closed_; });
+        std::tie(outlet, was_closed) = std::pair(inbox.outlet_, inbox.closed_);
         ++inbox.visits_;
     }
     ~Visit() {
@@ -30,24 +30,24 @@ public:
     Visit(const Visit&) = delete;
     Visit& operator=(const Visit&) = delete;
 
-    Consumer* consumer;
+    Outlet* outlet;
     bool was_closed;
 
 private:
     Inbox& inbox_;
 };
 
-void Inbox::open(Consumer& consumer) {
+void Inbox::open(Outlet& outlet) {
     const std::lock_guard suspending(suspend_mutex_);
-    consumer.set_suspended(suspended_);
+    outlet.set_suspended(suspended_);
     const std::lock_guard lock(mutex_);
-    consumer_ = &consumer;
+    outlet_ = &outlet;
     changed_.notify_all();
 }
 
 void Inbox::close() {
     std::unique_lock lock(mutex_);
-    consumer_ = nullptr;
+    outlet_ = nullptr;
     closed_ = true;
     changed_.notify_all();
     changed_.wait(lock, [&] { return visits_ == 0; });
@@ -61,22 +61,21 @@ void Inbox::receive(std::size_t max, std::chrono::milliseconds timeout) {
     // The bounds keep the deadline and the sum of all demands from overflowing.
     const auto deadline = runtime::Deadline::after(
         std::clamp<std::chrono::milliseconds>(timeout, {}, std::chrono::years(1)));
-    if (const Visit visit(*this, deadline); visit.consumer != nullptr)
-        visit.consumer->receive(std::min<std::size_t>(max, INT32_MAX), deadline);
+    if (const Visit visit(*this, deadline); visit.outlet != nullptr)
+        visit.outlet->receive(std::min<std::size_t>(max, INT32_MAX), deadline);
 }
 
 void Inbox::suspend(bool suspended) {
     if (!process_.is_current()) return;
     const std::lock_guard suspending(suspend_mutex_);
     suspended_ = suspended;
-    if (const Visit visit(*this); visit.consumer != nullptr)
-        visit.consumer->set_suspended(suspended);
+    if (const Visit visit(*this); visit.outlet != nullptr) visit.outlet->set_suspended(suspended);
 }
 
 bool Inbox::closed() {
     if (!process_.is_current()) return true;
     const Visit visit(*this);
-    return visit.consumer != nullptr ? visit.consumer->has_ended() : visit.was_closed;
+    return visit.outlet != nullptr ? visit.outlet->has_ended() : visit.was_closed;
 }
 
 } // namespace consume

@@ -1,4 +1,4 @@
-// Connects a rowq::Receiver to its subscription's Consumer.
+// Connects a rowq::Receiver to its subscription's Outlet.
 #pragma once
 
 #include "foundation/platform/pollable_flag.hpp"
@@ -12,17 +12,17 @@
 
 namespace rowq::detail::consume {
 
-class Consumer;
+class Outlet;
 
-// The receiver exists before its consumer and may outlive it. A call enters the consumer only
+// The receiver exists before its outlet and may outlive it. A call enters the outlet only
 // between open() and close(), and close() waits for those that are inside. Thread safe.
 class Inbox {
 public:
     // The `workers` of a receiver whose program has not said how many jobs it can run.
     static constexpr std::size_t unknown_workers = SIZE_MAX;
 
-    void open(Consumer& consumer);
-    // The consumer must be stopping, so that its callers return.
+    void open(Outlet& outlet);
+    // The subscription must be stopping, so that its callers return.
     void close();
 
     // These do what the members of Receiver do.
@@ -30,7 +30,7 @@ public:
     void suspend(bool suspended);
     [[nodiscard]] bool closed();
 
-    // The consumer sets and clears it.
+    // The outlet sets and clears it.
     platform::PollableFlag readable;
 
 private:
@@ -42,7 +42,7 @@ private:
 
     std::mutex mutex_; // guards what follows
     std::condition_variable changed_;
-    Consumer* consumer_ = nullptr;
+    Outlet* outlet_ = nullptr;
     std::size_t visits_ = 0;
     bool closed_ = false;
 };

@@ -12,16 +12,50 @@ namespace {
 // they must let work resume within 5 s of a failover.
 constexpr std::chrono::milliseconds max_claim_backoff{3'000};
 
+// No two polls are closer than this, unless the poll interval is shorter.
+constexpr std::chrono::milliseconds shortest_wait{25};
+
+// A claim whose oldest job has waited this long leaves the pace as it is. The value comes from the
+// fleet simulation, in which it gives a median wait of about 25 ms.
+constexpr std::chrono::milliseconds target_wait{22};
+
 } // namespace
 
-PollPacer::Time PollPacer::next_claim(std::size_t pending_claims) const noexcept {
-    if (pending_claims >= concurrency_ || awaited_poll()) return Time::max();
-    return state_ == State::active ? paused_until_ : std::max(next_poll_, paused_until_);
+PollPacer::Duration PollPacer::max_wait() const noexcept {
+    if (notifications_ != Notifications::paused) return interval_;
+    return std::min<Duration>(interval_, std::chrono::seconds(1));
 }
 
-void PollPacer::found_jobs() noexcept {
-    wait_ = first_wait_;
+PollPacer::Duration PollPacer::min_wait() const noexcept {
+    if (notifications_ == Notifications::arrive) return interval_;
+    return std::min(max_wait(), std::max<Duration>(max_wait() / 25, shortest_wait));
+}
+
+void PollPacer::set_notifications(Notifications notifications) noexcept {
+    notifications_ = notifications;
+    wait_ = notifications == Notifications::paused ? min_wait() : interval_;
+}
+
+PollPacer::Time PollPacer::next_claim(std::size_t pending_claims) const noexcept {
+    if (pending_claims >= concurrency_) return Time::max();
+    return state_ == State::active ? paused_until_ : std::max(deadline_, paused_until_);
+}
+
+std::optional<PollPacer::Poll> PollPacer::next_poll() const noexcept {
+    if (state_ == State::active || deadline_ <= next_poll_) return std::nullopt;
+    return Poll{next_poll_, state_ == State::idle ? wait_ : Duration::zero(), epoch_};
+}
+
+void PollPacer::poll_found_nothing(Time now, WakeEpoch epoch, double jitter) noexcept {
+    if (epoch == epoch_ && next_poll()) become_idle(now, jitter);
+}
+
+void PollPacer::found_jobs(std::optional<Duration> longest_wait) noexcept {
+    has_found_jobs_ = true;
     expects_skew_ = false;
+    const Duration seen = std::max<Duration>(longest_wait.value_or(interval_), target_wait / 2);
+    const auto scaled = std::chrono::duration_cast<Duration>(wait_ * (1.0 * target_wait / seen));
+    wait_ = std::clamp(scaled, min_wait(), max_wait());
 }
 
 void PollPacer::claim_was_full() noexcept {
@@ -35,15 +69,23 @@ void PollPacer::claim_was_short(Time now, WakeEpoch epoch, double jitter) noexce
     failures_ = 0;
     full_claims_ = 0;
     concurrency_ = 1;
-    const bool woken = epoch != epoch_;
-    state_ = woken ? State::active : State::idle;
-    if (!woken && std::exchange(expects_skew_, false)) wait_ = std::min(interval_, min_wait);
+    deadline_ = Time::max();
+    if (epoch == epoch_)
+        become_idle(now, jitter);
+    else
+        state_ = State::active;
+}
+
+void PollPacer::become_idle(Time now, double jitter) noexcept {
+    state_ = State::idle;
+    failures_ = 0;
+    if (!std::exchange(has_found_jobs_, false)) wait_ = std::min(wait_ * 2, max_wait());
+    if (std::exchange(expects_skew_, false)) wait_ = std::min<Duration>(interval_, shortest_wait);
     next_poll_ = now + std::chrono::duration_cast<Time::duration>(wait_ * (1 - jitter / 4));
-    polls_early_ = wait_ < interval_;
-    if (!woken) wait_ = wait_ < interval_ / 2 ? wait_ * 2 : interval_;
 }
 
 void PollPacer::claim_failed(Time now, double jitter) noexcept {
+    deadline_ = Time::max();
     if (state_ == State::failing && now < next_poll_) return; // concurrent failures count once
     state_ = State::failing;
     full_claims_ = 0;

@@ -1,4 +1,4 @@
-// Decides when a subscription may send its next claim.
+// Decides when a subscription may send its next claim, and when its queue must be polled.
 #pragma once
 
 #include "foundation/runtime/timeline.hpp"
@@ -14,14 +14,20 @@ namespace rowq::detail::consume {
 // The pacer is in one of three states:
 // - active: after a full claim or a wake-up, a claim follows at once. Each full claim doubles the
 //   number of concurrent claims, so that a single job does not send every worker to the database.
-// - idle: a claim came back short. One claim follows after the poll interval or a wake-up.
-// - failing: one claim follows after an exponential backoff, which a wake-up does not shorten.
+// - idle: a claim came back short. The next one waits for a wake-up, a poll or claim_by().
+// - failing: the next claim waits for a poll, which follows after an exponential backoff.
 // Independently, failed settlements pause all claims, for longer each time until an ack succeeds.
+//
+// Without notifications, polls decide how long a job waits. The processes of a queue should then poll
+// about 40 times a second in all, but none knows how many others there are. The jobs show that: if a
+// claim finds one that has waited long, the fleet polls too rarely, and if it finds only new jobs or
+// none, too often. So each process scales its own pause by the wait that it sees.
 //
 // Does no I/O. `jitter` arguments are random numbers in [0, 1). Not thread safe.
 class PollPacer {
 public:
     using Time = runtime::Time;
+    using Duration = std::chrono::microseconds;
     using WakeEpoch = std::uint64_t; // counts wake-ups
 
     // The first backoff after a failed claim or settlement, and the longest after settlements.
@@ -33,29 +39,34 @@ public:
     PollPacer(std::chrono::milliseconds interval, std::size_t max_concurrent_claims) noexcept
         : interval_(interval), max_concurrency_(max_concurrent_claims) {}
 
-    // Call when notifications are unavailable. After jobs were found, the next poll then comes
-    // after a sixteenth of the interval, and the wait doubles with each empty poll.
-    void enable_adaptive_polling() noexcept {
-        first_wait_ = std::min(interval_, std::max(interval_ / 16, min_wait));
-    }
+    enum class Notifications : std::uint8_t {
+        arrive,
+        paused, // for a few seconds, so even a long poll interval must not delay jobs
+        none,
+    };
+    void set_notifications(Notifications notifications) noexcept;
 
-    // Leaves the polls at the full interval to the broker, which sends one for all queues of a table.
-    void share_polls(bool on) noexcept { shares_polls_ = on; }
-    // When the broker's poll is due, if no claim will be sent before that or a wake-up.
-    [[nodiscard]] std::optional<Time> awaited_poll() const noexcept {
-        if (!shares_polls_ || state_ != State::idle || polls_early_) return std::nullopt;
-        return next_poll_;
-    }
-
-    // The earliest time for another claim; Time::max() if a pending claim or the broker's poll has to
-    // finish first.
+    // The earliest time for another claim; Time::max() if a pending claim or a poll has to come first.
     [[nodiscard]] Time next_claim(std::size_t pending_claims = 0) const noexcept;
+
+    struct Poll {
+        Time due;
+        Duration wait; // since the previous claim or poll, without jitter; zero after a failure
+        WakeEpoch epoch;
+    };
+    // Empty if a claim comes first. Answer with claim_now(), poll_found_nothing() or claim_failed().
+    [[nodiscard]] std::optional<Poll> next_poll() const noexcept;
+    void poll_found_nothing(Time now, WakeEpoch epoch, double jitter) noexcept;
+    // Ensures that a claim follows no later than `time`.
+    void claim_by(Time time) noexcept { deadline_ = std::min(deadline_, time); }
+    void claim_now() noexcept { claim_by(Time{}); }
 
     // Read before a claim and passed to claim_was_short(), so that a wake-up in between is not
     // lost.
     [[nodiscard]] WakeEpoch epoch() const noexcept { return epoch_; }
 
-    void found_jobs() noexcept;
+    // `longest_wait`: for how long the oldest of them had been due. Empty if the table does not tell.
+    void found_jobs(std::optional<Duration> longest_wait) noexcept;
     void claim_was_full() noexcept;
     void claim_was_short(Time now, WakeEpoch epoch, double jitter) noexcept;
     void claim_failed(Time now, double jitter) noexcept;
@@ -64,12 +75,6 @@ public:
 
     // Keeps the next backoff under a second, so that work resumes soon after a failover.
     void shorten_backoff() noexcept;
-
-    // Ensures that the next poll happens no later than `time`.
-    void poll_by(Time time) noexcept {
-        polls_early_ |= time < next_poll_;
-        next_poll_ = std::min(next_poll_, time);
-    }
 
     void pause(Time now, double jitter, std::chrono::milliseconds first = first_backoff) noexcept;
     void reset_pause_backoff() noexcept { pauses_ = 0; }
@@ -90,19 +95,22 @@ public:
 
 private:
     static constexpr int backlog_threshold = 8;
-    static constexpr std::chrono::milliseconds min_wait{25}; // unless the interval is shorter
     enum class State : std::uint8_t { active, idle, failing };
 
-    std::chrono::milliseconds interval_;
-    std::chrono::milliseconds first_wait_ = interval_; // the wait after jobs were found
-    std::chrono::milliseconds wait_ = interval_;       // the wait when due jobs next run out
+    [[nodiscard]] Duration max_wait() const noexcept;
+    [[nodiscard]] Duration min_wait() const noexcept;
+    void become_idle(Time now, double jitter) noexcept;
+
+    Duration interval_;
+    Duration wait_ = interval_; // between polls
+    Notifications notifications_ = Notifications::arrive;
     std::size_t max_concurrency_;
     std::size_t concurrency_ = 1;
     State state_ = State::active;
+    bool has_found_jobs_ = false; // since it was last idle
     bool expects_skew_ = false;
-    bool shares_polls_ = false;
-    bool polls_early_ = false; // next_poll_ is sooner than the interval demands
     Time next_poll_{};
+    Time deadline_ = Time::max(); // see claim_by()
     WakeEpoch epoch_ = 0;
     int full_claims_ = 0;
     int failures_ = 0;

@@ -133,6 +133,7 @@ admission::Window Scheduler::window() const noexcept {
             ? prefetch_.size()
             : prefetch_.minimal_size(restrictions_.max_wait.value_or(PrefetchWindow::horizon));
     auto ahead = PrefetchWindow::shared_horizon;
+    ahead = std::min(ahead, queue_wait_.value_or(ahead));
     if (restrictions_.max_wait) ahead = std::min(ahead, *restrictions_.max_wait / 2);
     // A new key of a fair queue waits behind the prefetched jobs, so each worker has at most two. With a single
     // worker, that key goes next.
@@ -264,7 +265,8 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
     if (!jobs.empty()) {
         adapt_prefetching(jobs, now);
         prefetch_.record_claim_time(now - claim.began);
-        pacer_.found_jobs();
+        queue_wait_ = result.longest_wait;
+        pacer_.found_jobs(result.longest_wait);
         drained_ = false;
     }
     if (result.full || !kept_all)
@@ -272,8 +274,8 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
     else
         pacer_.claim_was_short(now, claim.epoch, jitter());
     held_until_ = result.limited_until.value_or(result.rescan_at.value_or(Time::max()));
-    if (result.rescan_at) pacer_.poll_by(*result.rescan_at);
-    if (has_left_suspects_) pacer_.poll_by(now + suspect_poll_interval);
+    if (result.rescan_at) pacer_.claim_by(*result.rescan_at);
+    if (has_left_suspects_) pacer_.claim_by(now + suspect_poll_interval);
 }
 
 // A prefetched last attempt has to be released, so prefetching pauses while claims find such jobs.
@@ -393,9 +395,14 @@ void Scheduler::wake() noexcept {
     pacer_.wake();
 }
 
-// Passes maximum jitter (the shortest wait), since the IdlePoller's coarse timer adds delay.
+// A wake-up alone would not end a backoff.
+void Scheduler::poll_found_jobs() noexcept {
+    wake();
+    pacer_.claim_now();
+}
+
 void Scheduler::poll_found_nothing(WakeEpoch epoch, Time now) noexcept {
-    pacer_.claim_was_short(now, epoch, 1);
+    pacer_.poll_found_nothing(now, epoch, jitter());
     if (epoch == pacer_.epoch()) held_until_ = Time::max();
 }
 

@@ -50,7 +50,8 @@ struct SchedulerConfig {
 
 // A state machine without I/O or a clock. A free worker calls next(), performs the action,
 // and reports the result. After every state change, the owner must ensure that a free worker calls
-// next() by next_action_time(), and that the jobs from take_releases() are released.
+// next() by next_action_time(), that the jobs from take_releases() are released, and that the pacer's
+// next_poll() is answered.
 //
 // Not thread safe.
 class Scheduler {
@@ -95,8 +96,9 @@ public:
         bool full = false;                  // more jobs may be due
         bool blocked = false;               // skipped jobs whose keys this subscription may hold
         std::optional<Time> rescan_at = {}; // due jobs were held back: claim again by then
-        std::optional<Time> limited_until = {}; // see claim::ClaimResult
-        JobList rejected = {};                  // claimed too, but to be released
+        std::optional<Time> limited_until = {};               // see claim::ClaimResult
+        JobList rejected = {};                                // claimed too, but to be released
+        std::optional<PollPacer::Duration> longest_wait = {}; // see PollPacer::found_jobs()
     };
     enum class ClaimFailure : std::uint8_t { error, read_only, conflict, table_locked, not_sent };
 
@@ -122,8 +124,6 @@ public:
     [[nodiscard]] Action next(Time now);
     // When next() will have something for a free worker to do, if nothing else happens.
     [[nodiscard]] Time next_action_time(Time now) const noexcept;
-    // Like next_action_time(), but for claims only.
-    [[nodiscard]] Time next_claim_time() const noexcept;
     // Like next_action_time(), but for running ready jobs only.
     [[nodiscard]] Time next_start_time() const noexcept;
 
@@ -162,7 +162,8 @@ public:
 
     // Call when new jobs may be due, so that the next claim does not wait for the poll interval.
     void wake() noexcept;
-    // Results of a poll that was made on behalf of several subscriptions.
+    // Results of the poll that the pacer has asked for.
+    void poll_found_jobs() noexcept;
     void poll_found_nothing(WakeEpoch epoch, Time now) noexcept;
     void poll_failed(Time now) { pacer_.claim_failed(now, jitter()); }
 
@@ -191,7 +192,6 @@ public:
     [[nodiscard]] const JobIndex& jobs() const noexcept { return jobs_; }
     [[nodiscard]] PollPacer& pacer() noexcept { return pacer_; }
     [[nodiscard]] const PollPacer& pacer() const noexcept { return pacer_; }
-    [[nodiscard]] std::size_t busy_workers() const noexcept { return busy_workers_; }
     [[nodiscard]] std::size_t running_tasks() const noexcept {
         return config_.pulled ? jobs_.started_count() : busy_workers_;
     }
@@ -230,6 +230,7 @@ private:
     [[nodiscard]] admission::Window window() const noexcept;
     [[nodiscard]] std::size_t prefetch_target() const noexcept { return window().size; }
     [[nodiscard]] std::size_t claim_budget() const noexcept;
+    [[nodiscard]] Time next_claim_time() const noexcept;
     [[nodiscard]] Time next_claim_time_if_granted() const noexcept;
     [[nodiscard]] Claim begin_claim(std::size_t limit, bool chained, Time now);
     void admit_jobs(const Claim& claim, const JobList& jobs, Time now);
@@ -266,7 +267,8 @@ private:
         false; // it has released a suspect, and no claim has since shown that none is left
     bool may_prefetch_ = config_.has_spare_attempts;
     Time no_prefetch_until_{};
-    Time last_settlement_{};         // when the latest settlement began
+    std::optional<PollPacer::Duration> queue_wait_; // of the oldest job of the latest claim
+    Time last_settlement_{};                        // when the latest settlement began
     bool claimed_since_run_ = false; // true: start a ready job before prefetching more
     bool has_prefetched_ = false;    // so its ready jobs may have no worker of the pool yet
     bool wake_when_job_done_ = false;

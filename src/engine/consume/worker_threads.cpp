@@ -28,19 +28,15 @@ void WorkerThreads::start_worker() {
     ++size_;
 }
 
-void WorkerThreads::worker_exited() noexcept {
-    if (--size_ == 1 && !idle_.empty()) wake_last(); // the last worker may now exit too
-}
-
 void WorkerThreads::dispatch(Time due, Time now, std::size_t busy) noexcept {
     if (due == Time::max()) return;
     if (!idle_.empty()) {
         if (!waking_ && (due <= now || due < timer_)) wake_last();
-    } else if (lacks_free_worker(busy) && (due <= now || polls_itself())) {
+    } else if (size_ <= busy && size_ < config_.max_workers) {
         try {
             start_worker();
         } catch (const std::exception&) {
-            return; // out of threads: the existing workers continue, and the next poll tries again
+            return; // out of threads: the existing workers continue, and the poller tries again
         }
     }
 }
@@ -60,13 +56,11 @@ void WorkerThreads::wake_all() noexcept {
 
 bool WorkerThreads::wait(std::unique_lock<std::mutex>& lock, Time due, Time idle_since) {
     const bool sets_timer = due < timer_;
-    const bool may_exit = size_ > 1 ? !sets_timer : !polls_itself();
-    const Time now = config_.timeline.now();
-    const Time exit_time = idle_since + worker_idle_timeout;
-    if (may_exit && (now >= exit_time || broker_idle_workers_ >= max_idle_workers)) return false;
+    const Time until = sets_timer ? due : idle_since + worker_idle_timeout;
+    if (!sets_timer &&
+        (config_.timeline.now() >= until || broker_idle_workers_ >= max_idle_workers))
+        return false;
 
-    Time until = sets_timer ? due : now + worker_idle_timeout;
-    if (may_exit) until = std::min(until, exit_time);
     IdleWorker self;
     idle_.push_back(&self);
     if (sets_timer) timer_ = due;

@@ -14,11 +14,10 @@
 
 namespace rowq::detail::consume {
 
-// Workers start when there is work and return their threads to the pool after a second without, unless
-// needed for polling. Work
+// Workers start when there is work, and return their threads to the pool after a second without. Work
 // wakes a single idle worker, which wakes the next if more remains; waking all of them would make
-// short jobs slower with every added worker. At most one idle worker waits on a timer for the next
-// poll.
+// short jobs slower with every added worker. If work is due at a known time, one idle worker stays
+// and waits for it. Polls need no worker, because the broker sends them.
 //
 // Not thread safe: all calls need the mutex that is passed to wait().
 class WorkerThreads {
@@ -27,8 +26,6 @@ public:
 
     struct Config {
         std::size_t max_workers;
-        // False: the last worker may exit, and the broker's shared poller takes over.
-        bool polls_itself;
         runtime::Timeline timeline;
     };
 
@@ -40,23 +37,16 @@ public:
 
     // Throws std::system_error if the system is out of threads.
     void start_worker();
-    void worker_exited() noexcept;
+    void worker_exited() noexcept { --size_; }
 
-    // Wakes or starts a worker for time `due`, given that `busy` workers are occupied. Starts none
-    // for a future time unless `polls_itself`: the broker's poller covers that case.
+    // Wakes or starts a worker for time `due`, given that `busy` workers are occupied.
     void dispatch(Time due, Time now, std::size_t busy) noexcept;
     void wake_all() noexcept;
-    // While on, acts as with `polls_itself`. The broker's poller is too imprecise to wait for a limit.
-    void keep_timer(bool on) noexcept { keeps_timer_ = on; }
 
     // Blocks a free worker until `due`, a wake-up or a timeout. Returns false if it should exit.
     [[nodiscard]] bool wait(std::unique_lock<std::mutex>& lock, Time due, Time idle_since);
 
     [[nodiscard]] std::size_t size() const noexcept { return size_; }
-    // Whether every existing worker is busy although another could be started.
-    [[nodiscard]] bool lacks_free_worker(std::size_t busy) const noexcept {
-        return size_ <= busy && size_ < config_.max_workers;
-    }
 
 private:
     // Each idle worker has its own condition variable: glibc before 2.41 may lose a signal if
@@ -67,9 +57,6 @@ private:
     };
 
     void wake_last() noexcept;
-    [[nodiscard]] bool polls_itself() const noexcept {
-        return config_.polls_itself || keeps_timer_;
-    }
 
     Config config_;
     ThreadPool& threads_;
@@ -77,7 +64,6 @@ private:
     std::function<void()> work_;
     std::size_t size_ = 0;
     std::vector<IdleWorker*> idle_;
-    bool keeps_timer_ = false;
     bool waking_ = false;      // a woken worker has not taken the mutex yet
     Time timer_ = Time::max(); // an idle worker wakes by this time
 };

@@ -39,6 +39,7 @@ Listener::Listener(
     std::chrono::milliseconds interval, Callbacks callbacks)
     : database_(database),
       probe_channel_(fmt::format("rowq_{:016x}", runtime::random_number())),
+      unlisten_(sql::dialect_for(database.kind()).unlisten().value()),
       notify_(sql::dialect_for(database.kind()).notify().value()),
       read_only_(sql::dialect_for(database.kind()).read_only().value()),
       interval_(std::clamp(interval, 1'000ms, 30'000ms)),
@@ -76,7 +77,7 @@ runtime::Time Listener::step() {
         auto session = std::move(first_session_);
         if (!session) {
             session = listen();
-            callbacks_.reconnected();
+            callbacks_.resumed();
         }
         if (receive(*session, stop)) return runtime::never;
         // Our test notification did not arrive. One miss may be a stalled server, so fall back to
@@ -97,6 +98,8 @@ runtime::Time Listener::step() {
 bool Listener::receive(db::Pool::Loan& loan, const std::stop_token& stop) {
     const auto& timeline = service_.timeline();
     bool probe_received = false;
+    bool listens = true;
+    TrafficMeter traffic;
     const auto since = timeline.now();
     auto next_heartbeat = timeline.now() + std::min(probe_timeout, 2 * interval_);
     for (interrupted_.clear(); !stop.stop_requested(); interrupted_.clear()) {
@@ -108,6 +111,7 @@ bool Listener::receive(db::Pool::Loan& loan, const std::stop_token& stop) {
                 check_server(connection);
                 next_heartbeat = timeline.now() + 3 * interval_;
             }
+            if (listens != traffic.listens()) set_listening(connection, listens = !listens);
             arrived = connection.notifications();
             socket = connection.socket();
         });
@@ -117,16 +121,30 @@ bool Listener::receive(db::Pool::Loan& loan, const std::stop_token& stop) {
             missed_probes_ = 0;
             reconnects_ = 0;
         }
-        if (!arrived.empty()) callbacks_.received(arrived);
+        const bool was_paused = traffic.is_paused();
+        const std::size_t jobs = arrived.empty() ? 0 : callbacks_.received(arrived);
+        // A sample must not end before it has begun, as it could while the pool uses the connection.
+        if (listens == traffic.listens()) traffic.update(jobs, now);
+        if (traffic.is_paused() && !was_paused) callbacks_.paused();
+        if (was_paused && !traffic.is_paused()) callbacks_.resumed();
         if (socket >= 0 && !probe_received && now >= next_heartbeat) return false;
         if (timeline.from_real(database_.pool()->last_read_only()) >= since &&
             now >= since + failover_check_interval)
             throw listener_on_read_only_server();
-        const auto next_check = now + failover_check_interval;
+        if (socket >= 0 && listens != traffic.listens()) continue;
+        auto next_check = now + failover_check_interval;
+        if (listens == traffic.listens()) next_check = std::min(next_check, traffic.next_update());
         const auto until = socket >= 0 ? std::min(next_heartbeat, next_check) : next_check;
         interrupted_.wait(socket, timeline.deadline(until).time());
     }
     return true;
+}
+
+void Listener::set_listening(db::Connection& session, bool listens) const {
+    std::vector<db::Call> calls;
+    for (const auto& statement : listens ? std::span(listen_) : std::span(&unlisten_, 1))
+        calls.push_back(query::bind(statement, {}));
+    static_cast<void>(session.run(calls, {.limits = {.response = interval_}}));
 }
 
 // Throws unless the server still responds, and is still the primary.

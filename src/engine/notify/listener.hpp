@@ -1,6 +1,7 @@
 // Receives notifications (LISTEN/NOTIFY) about jobs that other processes have published.
 #pragma once
 
+#include "engine/notify/traffic_meter.hpp"
 #include "foundation/platform/pollable_flag.hpp"
 #include "foundation/runtime/service.hpp"
 #include "storage/db/database.hpp"
@@ -24,14 +25,14 @@ inline constexpr std::string_view poll_only_warning =
     "processes are found by polling; with session pooling, add pool_mode=session to the URL";
 
 // Uses one connection for all tables of a broker, and lends it to the pool. Reconnects immediately after a
-// disconnect, then with backoff. After reconnecting it wakes all subscriptions, because
-// notifications may have been missed.
+// disconnect, then with backoff. Pauses while notifications are frequent; see TrafficMeter.
 class Listener {
 public:
     struct Callbacks {
-        std::function<void(std::span<const db::Notification>)>
-            received; // in the order of their commits
-        std::function<void()> reconnected;
+        // Gets notifications in the order of their commits, and returns how many count as traffic.
+        std::function<std::size_t(std::span<const db::Notification>)> received;
+        std::function<void()> paused;           // notifications are missed from now on
+        std::function<void()> resumed;          // after a pause or a reconnect
         std::function<void(const Error&)> lost; // once per outage, if the first reconnect fails
         std::function<void()> poll_only;        // called when notifications do not arrive
     };
@@ -46,11 +47,13 @@ private:
     [[nodiscard]] runtime::Time step();
     [[nodiscard]] std::unique_ptr<db::Pool::Loan> listen();
     [[nodiscard]] bool receive(db::Pool::Loan& loan, const std::stop_token& stop);
+    void set_listening(db::Connection& session, bool listens) const;
     void check_server(db::Connection& session) const;
 
     db::Database& database_;
     std::string probe_channel_; // private channel for probe notifications
     std::vector<sql::Statement> listen_;
+    sql::Statement unlisten_;
     sql::Statement notify_;
     sql::Statement read_only_;
     std::chrono::milliseconds interval_;

@@ -31,8 +31,8 @@ void for_each_limit(db::Database& database, const TableSpec& table, const Visit&
 
 std::optional<ReachedLimit> if_reached(const Limit& limit, const admission::LimitLedger::Row& row) {
     ReachedLimit reached{limit};
-    if (limit.concurrency && row.usage.slots() >= *limit.concurrency)
-        reached.slots_in_use = row.usage.slots();
+    if (limit.concurrency && row.usage.slots_in_use() >= *limit.concurrency)
+        reached.slots_in_use = row.usage.slots_in_use();
     if (limit.rate) {
         const admission::TokenBucket bucket(*limit.rate, row.usage.refilled_at, row.now);
         // Workers wait for a batch of tokens, so the bucket of a high rate is hardly ever empty.
@@ -79,7 +79,7 @@ std::vector<LimitStatus> list_limits(db::Database& database, const TableSpec& ta
                               ? ledger.read_keys(limit.queue)
                               : std::vector{ledger.read(admission::AccountId{limit.queue})};
         for (const auto& row : rows) {
-            if (limit.concurrency) status.slots_in_use += row.usage.slots();
+            if (limit.concurrency) status.slots_in_use += row.usage.slots_in_use();
             if (if_reached(limit, row)) ++status.reached;
         }
         all.push_back(std::move(status));

@@ -92,7 +92,7 @@ void Simulation::jump(std::chrono::microseconds by, std::chrono::milliseconds li
         if (!broker->shared_runtime().wait_until_idle(deadline)) throw_busy(limit);
         warn_about_server_clock(*broker);
     }
-    for (auto* consumer : consumers()) consumer->wake();
+    for (auto* consumer : consumers()) consumer->wakeups().wake();
 }
 
 void Simulation::warn_about_server_clock(BrokerCore& broker) {
@@ -139,7 +139,7 @@ bool Simulation::run_due_work(runtime::Deadline deadline) const {
     for (auto* broker : running_brokers()) {
         if (!broker->catch_up(deadline)) return false;
     }
-    for (auto* consumer : all) consumer->wake();
+    for (auto* consumer : all) consumer->wakeups().wake();
     return consumers_are_quiet();
 }
 

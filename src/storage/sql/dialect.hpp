@@ -222,6 +222,7 @@ public:
     [[nodiscard]] virtual std::optional<Statement> listen(std::string_view /*channel*/) const {
         return {};
     }
+    [[nodiscard]] virtual std::optional<Statement> unlisten() const { return {}; } // all channels
 
     // Selects the name and value of each enabled timeout that would end a session while it holds a
     // row lock or advisory lock. Empty if there is nothing to check.

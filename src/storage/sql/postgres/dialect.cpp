@@ -373,6 +373,7 @@ public:
     std::optional<Statement> listen(std::string_view channel) const override {
         return Statement("LISTEN " + quote(channel));
     }
+    std::optional<Statement> unlisten() const override { return Statement("UNLISTEN *"); }
     std::optional<Statement> session_timeouts(ClaimStrategy strategy) const override;
     std::string schema_usage_grant(const TableSpec& table) const override {
         return table.schema().empty() ? "" : "GRANT USAGE ON SCHEMA " + quote(table.schema());

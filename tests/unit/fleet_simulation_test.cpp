@@ -1,0 +1,165 @@
+// What a simulated fleet guarantees and costs. The names S1 to S4 and G4 are those of bench/FLEET.md.
+#include "fleet_simulation.hpp"
+
+#include <gtest/gtest.h>
+
+#include <random>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+FleetLoad random_fleet_load(std::uint32_t seed) {
+    std::mt19937 random(seed);
+    const auto up_to = [&](std::uint32_t max) {
+        return 1 + static_cast<std::uint32_t>(random() % max);
+    };
+    const auto one_in = [&](std::uint32_t count) { return up_to(count) == 1; };
+    FleetLoad load{.services = up_to(2), .leases = !one_in(3), .notifications = !one_in(3)};
+    load.processes = load.services * up_to(3);
+    load.workers = up_to(6);
+    auto& planner = load.planner;
+    planner.reads_every_queue = one_in(4);
+    planner.can_name_keys = !planner.reads_every_queue && !one_in(3);
+    planner.may_overclaim = !planner.can_name_keys && one_in(2);
+    planner.fair = planner.can_name_keys && one_in(2);
+    planner.batches = one_in(4);
+    planner.sharded = one_in(4);
+    for (const bool per_key : {false, true}) {
+        Limit limit{"0", per_key};
+        if (one_in(3)) limit.concurrency = one_in(3) ? up_to(200) : up_to(6);
+        if (one_in(3)) limit.rate = Rate{5 + up_to(100), 1s, up_to(10)};
+        if (one_in(6)) limit.rate = Rate{100 + up_to(300), 1s, 100}; // allows stocks
+        if (limit.concurrency || limit.rate) load.limits.push_back(limit);
+    }
+    load.jobs_per_second = one_in(2) ? 0 : 5 + up_to(80);
+    load.keys = up_to(5);
+    load.job_time = 20ms * up_to(10);
+    load.commit_time = 1ms * (one_in(3) ? up_to(30) : 1);
+    load.has_faults = one_in(2);
+    load.warm_up = 0s;
+    load.measured = 5s;
+    load.seed = seed;
+    return load;
+}
+
+void simulate_random_fleets(std::uint32_t seeds) {
+    for (std::uint32_t seed = 1; seed <= seeds; ++seed) {
+        const auto load = random_fleet_load(seed);
+        FleetFigures figures;
+        ASSERT_NO_THROW(figures = simulate_fleet(load)) << "seed " << seed;
+        if (load.has_faults || load.jobs_per_second > 0) continue;
+        EXPECT_EQ(figures.starts_by_service.size(), load.services) << "seed " << seed;
+        EXPECT_EQ(figures.starts_by_key.size(), load.keys) << "seed " << seed;
+    }
+}
+
+TEST(FleetSimulation, keeps_its_invariants_in_100_fleets) { simulate_random_fleets(100); }
+
+TEST(FleetSimulation, keeps_its_invariants_in_1000_fleets) { simulate_random_fleets(1'000); }
+
+TEST(FleetSimulation, gives_the_same_trace_for_the_same_seed) {
+    const auto trace = [](std::uint32_t seed) {
+        return simulate_fleet(random_fleet_load(seed)).trace;
+    };
+    for (std::uint32_t seed = 1; seed <= 10; ++seed) EXPECT_EQ(trace(seed), trace(seed));
+    EXPECT_NE(trace(1), trace(2));
+}
+
+void expect_short_waits(const FleetFigures& figures) {
+    EXPECT_LE(figures.median_wait, 30);
+    EXPECT_LE(figures.p99_wait, 200);
+}
+
+TEST(FleetSimulation, s1_and_s4_cost_about_a_round_trip_per_job_with_and_without_notifications) {
+    for (const bool notifications : {true, false}) {
+        const auto figures =
+            simulate_fleet({.notifications = notifications, .jobs_per_second = 200});
+        EXPECT_LE(figures.round_trips_per_job, 1.1) << notifications;
+        EXPECT_LE(figures.session_wakes_per_job, 0.5);
+        expect_short_waits(figures);
+    }
+}
+
+TEST(FleetSimulation, polls_keep_waits_short_in_fleets_of_any_size) {
+    for (const std::size_t processes : {1U, 2U, 16U, 64U}) {
+        SCOPED_TRACE(processes);
+        const auto figures =
+            simulate_fleet({.processes = processes, .jobs_per_second = 60, .job_time = 20ms});
+        EXPECT_LE(figures.claims_per_job, 1);
+        expect_short_waits(figures);
+    }
+}
+
+TEST(FleetSimulation, s2_answers_each_notification_at_once_with_one_claim) {
+    for (const std::size_t processes : {2U, 16U}) {
+        const auto figures =
+            simulate_fleet({.processes = processes, .jobs_per_second = 3, .measured = 30s});
+        EXPECT_LE(figures.p99_wait, 3);
+        EXPECT_LE(figures.claims_per_job, 1.2);
+    }
+}
+
+TEST(FleetSimulation, s3_costs_little_more_under_limits_that_are_far_away) {
+    for (const double jobs_per_second : {0, 200}) {
+        FleetLoad load{.jobs_per_second = jobs_per_second, .commit_time = 5ms, .measured = 5s};
+        const auto plain = simulate_fleet(load);
+        for (const Limit& limit :
+             {Limit{"0", false, 1'000}, Limit{"0", false, {}, Rate{100'000}}}) {
+            SCOPED_TRACE(testing::Message() << jobs_per_second << (limit.rate ? ", rate" : ""));
+            load.limits = {limit};
+            const auto limited = simulate_fleet(load);
+            EXPECT_GE(
+                limited.jobs_per_second,
+                (jobs_per_second > 0 ? 0.9 : 0.95) * plain.jobs_per_second);
+            EXPECT_LE(limited.round_trips_per_job, 1.3 * plain.round_trips_per_job);
+        }
+    }
+}
+
+// Expects a steady fleet to start nearly `per_second` jobs, and returns its round trips per job.
+double cost_at_limit(FleetLoad load, double per_second) {
+    load.warm_up = 2s;
+    load.measured = 5s;
+    const auto figures = simulate_fleet(load);
+    EXPECT_GE(figures.jobs_per_second, 0.95 * per_second) << load.processes << " processes";
+    return figures.round_trips_per_job;
+}
+
+TEST(FleetSimulation, g4_uses_a_rate_at_a_cost_that_does_not_grow_with_the_fleet) {
+    const Limit limit{.queue = "0", .rate = Rate{200, 1s}};
+    for (const std::size_t processes : {8U, 16U}) {
+        EXPECT_LE(cost_at_limit({.processes = processes, .limits = {limit}}, 200), 1.5);
+        EXPECT_LE(
+            cost_at_limit({.processes = processes, .leases = false, .limits = {limit}}, 200), 6);
+    }
+}
+
+TEST(FleetSimulation, g4_passes_the_slot_of_a_key_on_with_one_claim) {
+    EXPECT_LE(cost_at_limit({.limits = {{"0", true, 2}}}, 240), 2.6);
+}
+
+TEST(FleetSimulation, uses_a_rate_without_a_burst_also_if_workers_stay_busy) {
+    const Limit limit{.queue = "0", .rate = Rate{10, 1s}};
+    EXPECT_LE(cost_at_limit({.limits = {limit}}, 10), 12);
+    EXPECT_LE(cost_at_limit({.workers = 1, .limits = {limit}, .job_time = 1s}, 10), 12);
+}
+
+TEST(FleetSimulation, uses_all_of_a_rate_that_is_high_enough_for_stocks) {
+    const Limit limit{.queue = "0", .rate = Rate{1'000, 1s}};
+    EXPECT_LE(cost_at_limit({.processes = 4, .limits = {limit}, .job_time = 10ms}, 1'000), 1.5);
+}
+
+TEST(FleetSimulation, keeps_processes_from_asking_for_the_same_keys) {
+    EXPECT_LE(cost_at_limit({.workers = 1, .limits = {{"0", true, 1}}, .keys = 200}, 78), 7);
+}
+
+TEST(FleetSimulation, lets_two_services_take_turns_with_a_single_slot) {
+    const auto figures = simulate_fleet(
+        {.processes = 4, .services = 2, .limits = {{"0", false, 1}}, .job_time = 50ms});
+    EXPECT_GE(figures.jobs_per_second, 16);
+    for (const std::size_t service : {0U, 1U})
+        EXPECT_GE(figures.starts_by_service.at(service), 50U);
+}
+
+}} // namespace rowq::test

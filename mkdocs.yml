@@ -120,6 +120,7 @@ nav:
           - docs/reference/python.md
           - docs/reference/errors.md
           - docs/reference/combinations.md
+          - docs/reference/statements.md
           - Reasons of rowq explain: docs/reference/explain.md
           - Findings of rowq doctor: docs/reference/doctor.md
           - docs/reference/glossary.md

@@ -66,8 +66,6 @@ TEST(ClaimCursor, LooksForUrgentJobsBehindABacklog) {
     auto cursor = behind_bloat();
     for (const int id : {8, 9}) cursor.finish(cursor.begin(begun), row(id), true, begun);
     EXPECT_EQ(cursor.next_probe(), begun + 400ms);
-    cursor.request_rescan();
-    EXPECT_EQ(cursor.next_probe(), begun + 200ms) << "four times as long as the probe took";
 }
 
 TEST(ClaimCursor, FutileProbesBackOffUntilOneFindsAJob) {

@@ -76,8 +76,7 @@ struct Process {
           free_workers(load.workers) {
         planner.set_limits({load.limits});
         scheduler.set_restrictions(planner.restrictions({}));
-        if (!load.notifications)
-            scheduler.pacer().set_notifications(PollPacer::Notifications::none);
+        if (!load.notifications) scheduler.pacer().poll_at_pace();
     }
     [[nodiscard]] Planner::Config planner_config(const FleetLoad& load) const {
         auto config = load.planner;
@@ -252,10 +251,9 @@ private:
         auto& scheduler = process.scheduler;
         Time next = Time::max();
         if (const auto poll = scheduler.pacer().next_poll(); poll && poll->wait < 1s) {
-            if (poll->due <= now_)
-                scheduler.pacer().claim_now();
-            else
-                next = poll->due;
+            if (poll->due > now_) next = poll->due;
+            if (poll->due <= now_ && process.traffic.is_paused()) wake(process);
+            if (poll->due <= now_) scheduler.pacer().claim_now();
         }
         release(process, scheduler.take_releases());
         while (process.free_workers > 0) {
@@ -318,9 +316,13 @@ private:
         if (process.traffic.listens() != before.listens()) ++counts_.round_trips;
         const bool is_paused = process.traffic.is_paused();
         if (is_paused == before.is_paused()) return;
-        if (is_paused) announce(process, false);
-        process.scheduler.pacer().set_notifications(
-            is_paused ? PollPacer::Notifications::paused : PollPacer::Notifications::arrive);
+        auto& pacer = process.scheduler.pacer();
+        pacer.rely_on_notifications();
+        if (is_paused) {
+            announce(process, false);
+            pacer.poll_at_pace(1s);
+            pacer.found_jobs(std::nullopt);
+        }
         process.rota.forget();
         wake(process);
     }
@@ -474,8 +476,7 @@ private:
             result.rejected.push_back(std::make_shared<Job>(std::move(held), latency));
         for (auto& held : admitted.rows) {
             const auto job = std::make_shared<Job>(std::move(held), latency);
-            const auto wait =
-                std::chrono::ceil<PollPacer::Duration>(now_ + latency - job->row().due);
+            const auto wait = std::chrono::ceil<PollPacer::Duration>(now_ - job->row().due);
             result.longest_wait = std::max(result.longest_wait, std::optional(wait));
             result.jobs.push_back(job);
         }

@@ -150,6 +150,12 @@ TEST(FleetSimulation, uses_all_of_a_rate_that_is_high_enough_for_stocks) {
     EXPECT_LE(cost_at_limit({.processes = 4, .limits = {limit}, .job_time = 10ms}, 1'000), 1.5);
 }
 
+TEST(FleetSimulation, does_not_delay_traffic_that_uses_most_of_such_a_rate) {
+    const Limit limit{.queue = "0", .rate = Rate{1'000, 1s}};
+    expect_short_waits(simulate_fleet(
+        {.processes = 4, .limits = {limit}, .jobs_per_second = 700, .job_time = 10ms}));
+}
+
 TEST(FleetSimulation, keeps_processes_from_asking_for_the_same_keys) {
     EXPECT_LE(cost_at_limit({.workers = 1, .limits = {{"0", true, 1}}, .keys = 200}, 78), 7);
 }

@@ -79,7 +79,7 @@ TEST(PollPacer, PollsAgainSoonAfterAnEmptyWakeUp) {
 
 TEST(PollPacer, WithoutNotificationsSpeedsUpAfterFindingOldJobs) {
     PollPacer pacer(2s, 1);
-    pacer.set_notifications(PollPacer::Notifications::none);
+    pacer.poll_at_pace();
     EXPECT_EQ(waits(pacer, 2s), Waits{2s}) << "nothing was found yet";
     pacer.found_jobs(1s);
     EXPECT_EQ(waits(pacer, 2s), (Waits{80ms, 160ms, 320ms, 640ms, 1'280ms, 2s}));
@@ -90,7 +90,7 @@ TEST(PollPacer, WithoutNotificationsSpeedsUpAfterFindingOldJobs) {
 
 TEST(PollPacer, WithoutNotificationsSlowsDownWhileOthersKeepTheJobsYoung) {
     PollPacer pacer(1s, 1);
-    pacer.set_notifications(PollPacer::Notifications::none);
+    pacer.poll_at_pace();
     pacer.found_jobs(1h);
     for (const auto expected : {80ms, 160ms, 320ms, 640ms, 1'000ms, 1'000ms}) {
         pacer.found_jobs(1ms);
@@ -102,7 +102,7 @@ TEST(PollPacer, WithoutNotificationsSlowsDownWhileOthersKeepTheJobsYoung) {
 TEST(PollPacer, WaitsAtLeast25MillisecondsUnlessTheIntervalIsShorter) {
     PollPacer often(80ms, 1), all_the_time(5ms, 1);
     for (auto* pacer : {&often, &all_the_time}) {
-        pacer->set_notifications(PollPacer::Notifications::none);
+        pacer->poll_at_pace();
         pacer->found_jobs(1h);
     }
     EXPECT_EQ(waits(often, 80ms), (Waits{25ms, 50ms, 80ms}));
@@ -111,8 +111,9 @@ TEST(PollPacer, WaitsAtLeast25MillisecondsUnlessTheIntervalIsShorter) {
 
 TEST(PollPacer, PollsEverySecondDuringAPauseOfNotifications) {
     PollPacer pacer(1h, 1);
-    pacer.set_notifications(PollPacer::Notifications::paused);
-    EXPECT_EQ(waits(pacer, 1s), (Waits{80ms, 160ms, 320ms, 640ms, 1s}));
+    pacer.poll_at_pace(1s);
+    pacer.found_jobs(1h);
+    EXPECT_EQ(waits(pacer, 1s), (Waits{40ms, 80ms, 160ms, 320ms, 640ms, 1s}));
     EXPECT_EQ(waits(pacer, 1s), Waits{1s});
 }
 
@@ -214,7 +215,8 @@ TEST(PollPacer, AWakeUpDoesNotCutABackOffShortAndSuccessEndsIt) {
     pacer.claim_failed(start, 0);
     pacer.wake();
     EXPECT_FALSE(may_claim(pacer, start + 1h, 0));
-    pacer.claim_now();
+    pacer.poll_found_jobs();
+    EXPECT_FALSE(may_claim(pacer, start + 99ms, 0));
     EXPECT_TRUE(may_claim(pacer, start + 100ms, 0));
     EXPECT_FALSE(may_claim(pacer, start + 100ms, 1));
     pacer.claim_was_full();

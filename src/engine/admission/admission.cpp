@@ -190,7 +190,9 @@ Admission::Result Admission::claim(const Request& request) {
     auto plan = planner_.begin(request.limit, queue_.timeline.now());
     plan.allowance.lead = request.max_wait;
     try {
-        if (planner_.needs_due_jobs(plan) && !has_due_jobs(lock, request.filter)) plan.cancel();
+        // The question would read a bloated head, which the claim skips.
+        const bool asks_first = planner_.needs_due_jobs(plan) && !strategy_.has_bloated_head();
+        if (asks_first && !has_due_jobs(lock, request.filter)) plan.cancel();
         limiter_.reserve(lock, plan.allowance);
         planner_.fit_size(plan, queue_.timeline.now());
         if (plan.size > 0) claimed = unlocked(lock, [&] { return claim_jobs(plan, request); });

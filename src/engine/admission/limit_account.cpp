@@ -12,7 +12,7 @@ namespace {
 constexpr std::int64_t stock_divisor = 8;
 // A stock is verified in the background, shortly before a claim would have to do that.
 constexpr auto stock_check_interval = 800ms;
-// How long a slot is left to a waiting service that has stopped asking for it.
+// How long a slot is left to a waiting job set that has stopped asking for it.
 constexpr auto waiting_validity = 2'000ms;
 
 } // namespace
@@ -56,7 +56,7 @@ std::optional<LimitAccount::Grant> LimitAccount::try_reserve(
 void LimitAccount::take_from_stock(Grant& grant, Timestamp latest_start) {
     grant.taken_at = stock_.take(grant.jobs, limit_.rate.value(), latest_start);
     grant.rate = limit_.rate;
-    grant.from_stock = true;
+    grant.price = 0;
 }
 
 LimitAccount::Time LimitAccount::await_room(Time now) noexcept {
@@ -84,9 +84,9 @@ void LimitAccount::free_slots(std::int64_t count, Time now) noexcept {
 
 void LimitAccount::refund(const Grant& grant, std::int64_t count) noexcept {
     if (!grant.rate || grant.rate != limit_.rate || count == 0) return;
-    if (grant.from_stock) return stock_.put_back(count, grant.taken_at);
+    if (grant.price == 0) return stock_.put_back(count, grant.taken_at);
     if (unused_tokens_ == 0 || grant.taken_at < unused_since_) unused_since_ = grant.taken_at;
-    unused_tokens_ += count;
+    unused_tokens_ += count * grant.price;
 }
 
 LimitAccount::Update LimitAccount::plan(
@@ -95,24 +95,24 @@ LimitAccount::Update LimitAccount::plan(
     Update update{
         .usage = usage, .planned_at = now, .limit = limit_, .granted = jobs, .lead = lead};
     auto& waiting = update.usage.waiting;
-    const auto services_ahead =
-        std::ranges::find(waiting, holder.service, &Share::service) - waiting.begin();
-    std::int64_t free = limit_.concurrency.value_or(0) - services_ahead - running_;
-    for (const auto& share : usage.slots) free -= share.holder == holder.id ? 0 : share.count;
+    const auto waiting_ahead =
+        std::ranges::find(waiting, holder.job_set, &Holding::job_set) - waiting.begin();
+    std::int64_t free = limit_.concurrency.value_or(0) - waiting_ahead - running_;
+    for (const auto& holding : usage.slots) free -= holding.holder == holder.id ? 0 : holding.count;
     if (limit_.concurrency) update.granted = std::clamp<std::int64_t>(free, 0, jobs);
     const bool is_refused = jobs > 0 && update.granted == 0;
 
     plan_tokens(update, holder);
     plan_slots(update, holder, free - update.granted);
-    update.slots_taken = total(update.usage.slots) + services_ahead;
+    update.slots_taken = total(update.usage.slots) + waiting_ahead;
 
-    auto own = waiting.begin() + services_ahead;
+    auto own = waiting.begin() + waiting_ahead;
     const bool has_slot =
-        std::ranges::count(update.usage.slots, holder.service, &Share::service) > 0;
+        std::ranges::count(update.usage.slots, holder.job_set, &Holding::job_set) > 0;
     update.waits = is_refused && !has_slot;
     if (has_slot && own != waiting.end()) waiting.erase(own);
     if (update.waits && own == waiting.end())
-        own = waiting.insert(own, {.count = 1, .service = holder.service});
+        own = waiting.insert(own, {.count = 1, .job_set = holder.job_set});
     if (update.waits && own->expires < now + waiting_validity / 2)
         own->expires = now + waiting_validity;
     update.changed = update.usage != usage;
@@ -153,29 +153,29 @@ void LimitAccount::plan_tokens(Update& update, const Holder& holder) const {
 // A stock takes only a small part of the `free` slots, so it is gone before the limit is reached.
 void LimitAccount::plan_slots(Update& update, const Holder& holder, std::int64_t free) const {
     auto& slots = update.usage.slots;
-    auto own = std::ranges::find(slots, holder.id, &Share::holder);
+    auto own = std::ranges::find(slots, holder.id, &Holding::holder);
     if (own == slots.end()) own = slots.insert(own, {.holder = holder.id});
     const std::int64_t needed = limit_.concurrency ? running_ + update.granted : 0;
     const std::int64_t wanted = needed > own->count ? needed + needed / 2 + 1 : own->count;
     const std::int64_t max_spare =
         wants_stock(update.granted) ? std::max<std::int64_t>(free / stock_divisor, 0) : 0;
 
-    Share share{holder.id, std::min(wanted, needed + max_spare), own->expires, holder.locked};
-    share.service = holder.service;
-    share.spare = share.count - needed;
-    // A share must outlast any lease that is taken or renewed before the share's next renewal.
+    Holding holding{holder.id, std::min(wanted, needed + max_spare), own->expires, holder.locked};
+    holding.job_set = holder.job_set;
+    holding.spare = holding.count - needed;
+    // A holding must outlast any lease that is taken or renewed before the holding's next renewal.
     const Timestamp needed_until = update.planned_at + lease_ + renewal_interval_;
-    if (share != *own || share.expires <= needed_until)
-        share.expires = needed_until + renewal_interval_;
-    *own = update.share = share;
-    if (share.count == 0) slots.erase(own);
+    if (holding != *own || holding.expires <= needed_until)
+        holding.expires = needed_until + renewal_interval_;
+    *own = update.holding = holding;
+    if (holding.count == 0) slots.erase(own);
 }
 
 LimitAccount::Grant LimitAccount::commit(const Update& update, Time read_at, Time now) {
     const auto& concurrency = update.limit.concurrency;
     running_ += update.granted;
-    held_ = update.share.count;
-    has_spare_slots_ = update.share.spare > 0;
+    held_ = update.holding.count;
+    has_spare_slots_ = update.holding.spare > 0;
     stock_ = update.limit.rate == limit_.rate ? update.stock : TokenStock();
     unused_tokens_ -= std::min(update.refunded, unused_tokens_);
     stale_ = false;
@@ -202,7 +202,7 @@ LimitAccount::Grant LimitAccount::commit(const Update& update, Time read_at, Tim
 
     Grant grant{
         update.granted, std::max({now, no_slots_until_, no_tokens_until_}), update.planned_at,
-        update.limit.rate};
+        update.limit.rate, TokenStock::price(update.usage)};
     if (stock_.is_open())
         take_from_stock(
             grant, database_time_ + std::chrono::ceil<Duration>(now - read_at) + update.lead);
@@ -218,7 +218,7 @@ void LimitAccount::schedule_slot_poll(const Update& update) {
         return;
     }
     if (!full_since_) full_since_ = read_at_;
-    const auto longest = update.waits ? waiting_service_poll_interval : max_slot_poll_interval;
+    const auto longest = update.waits ? waiting_poll_interval : max_slot_poll_interval;
     no_slots_until_ =
         read_at_ + std::clamp<Time::duration>(read_at_ - *full_since_, slot_poll_interval, longest);
     if (held_ == 0 || exceeded_) return;

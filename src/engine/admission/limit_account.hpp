@@ -19,9 +19,9 @@ namespace rowq::detail::admission {
 // While plenty of slots or tokens are free, a busy account keeps a *stock* of them, so a limit that
 // is far away costs no statement per claim either.
 //
-// Subscriptions of one *service* can take the same jobs, so it does not matter which of them has a
-// slot. A service that has due jobs but no slot enters itself in LimitUsage::waiting, and the others
-// then leave it the next slot that becomes free.
+// Subscriptions with the same kinds and filters have the same *job set*, so it does not matter which
+// of them has a slot. If a job set has due jobs but no slot, it is entered in LimitUsage::waiting, and
+// gets the next slot that becomes free.
 //
 // A synchronization reads the row, calls plan(), writes the row if that says so, and calls commit()
 // or fail(). try_reserve() must not be called in between.
@@ -40,7 +40,7 @@ public:
     // interval doubles for as long as all slots stay taken.
     static constexpr std::chrono::milliseconds slot_poll_interval{100};
     static constexpr std::chrono::milliseconds max_slot_poll_interval{1'000};
-    static constexpr std::chrono::milliseconds waiting_service_poll_interval{250};
+    static constexpr std::chrono::milliseconds waiting_poll_interval{250};
 
     // Permission to claim jobs. They count as running until finish_job().
     struct Grant {
@@ -48,12 +48,12 @@ public:
         Time retry_at = {};            // if the limit is reached: when to ask again
         Timestamp taken_at = {};       // see TokenBucket::refund() and TokenStock::put_back()
         std::optional<Rate> rate = {}; // at which its tokens were taken
-        bool from_stock = false;
+        std::int64_t price = 1; // tokens of the bucket for each job; 0: they came from a stock
     };
     struct Holder {
         std::int64_t id = 0;
-        bool locked = false; // these two as in Share
-        std::int64_t service = 0;
+        bool locked = false; // these two as in Holding
+        std::int64_t job_set = 0;
     };
     struct Update {
         LimitUsage usage;
@@ -62,9 +62,9 @@ public:
         Limit limit = {}; // that it was planned with
         std::int64_t granted = 0;
         Duration lead = {};
-        Share share = {};             // of the slots
-        std::int64_t slots_taken = 0; // by all, including those left to waiting services
-        bool waits = false;           // its service is in LimitUsage::waiting
+        Holding holding = {};         // of the slots
+        std::int64_t slots_taken = 0; // by all, including those left to waiting job sets
+        bool waits = false;           // its job set is in LimitUsage::waiting
         std::int64_t refunded = 0;
         Timestamp next_token = {};
         RateTurn turn = {};
@@ -151,7 +151,7 @@ private:
     bool stale_ = false;       // the row may differ from `held_`, or lacks slots for `running_`
     bool exceeded_ = false;
     bool has_spare_slots_ = false; // `held_` includes a stock
-    bool yields_ = false;          // another service waits for the next slot that becomes free
+    bool yields_ = false;          // another job set waits for the next slot that becomes free
     bool is_closed_ = false;
     bool is_awaited_ = false; // a job has asked for room since the last synchronization
     RateTurn turn_;

@@ -6,15 +6,14 @@
 namespace rowq::detail::admission {
 
 // A refund must not return more than was taken. So the sum keeps the time of its oldest token, and
-// cannot be refunded at all if the rate has changed between two answers, or one of them came from a stock.
+// cannot be refunded at all if the rate or the price has changed between two answers, or one of them came from a stock.
 void Allowance::Entry::answer(LimitAccount::Grant& available) {
     const auto jobs = std::min(asked, available.jobs);
     is_short = jobs < std::exchange(asked, 0);
     available.jobs -= jobs;
-    if (grant.jobs == 0)
-        grant = {0, {}, available.taken_at, available.rate, available.from_stock};
-    else if (jobs > 0 && (grant.rate != available.rate || grant.from_stock || available.from_stock))
-        grant.rate.reset();
+    if (grant.jobs == 0) grant = {0, {}, available.taken_at, available.rate, available.price};
+    const bool is_alike = grant.rate == available.rate && grant.price == available.price;
+    if (grant.jobs > 0 && jobs > 0 && (!is_alike || grant.price == 0)) grant.rate.reset();
     grant.jobs += jobs;
     grant.retry_at = available.retry_at;
 }

@@ -137,7 +137,7 @@ LimitLedger::Rows LimitLedger::without_dead_holders(Rows rows) {
     for (const auto dead : without_lock(unknown)) unknown.erase(dead);
     live_holders_.merge(unknown);
     for (auto& [id, row] : rows)
-        std::erase_if(row.usage.slots, [&](const Share& share) {
+        std::erase_if(row.usage.slots, [&](const Holding& share) {
             return share.locked && !live_holders_.contains(share.holder);
         });
     return rows;

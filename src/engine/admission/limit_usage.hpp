@@ -33,31 +33,32 @@ struct AccountId {
 [[nodiscard]] UsageRowId key_usage_row(db::Kind kind, std::string_view key);
 
 // What one subscription holds of a limit.
-struct Share {
+struct Holding {
     std::int64_t holder = 0;
     std::int64_t count = 0;
     Timestamp expires = {};
-    bool locked = false;      // the share also ends with its holder's lock; see HolderLocks
-    std::int64_t service = 0; // the same for all subscriptions that can take the same jobs
+    bool locked = false;      // the holding also ends with its holder's lock; see HolderLocks
+    std::int64_t job_set = 0; // the same for all subscriptions that can take the same jobs
     std::int64_t spare = 0;   // how many of `count` it keeps in stock, without a job
 
-    bool operator==(const Share&) const = default;
+    bool operator==(const Holding&) const = default;
 };
-using Shares = std::vector<Share>;
+using Holdings = std::vector<Holding>;
 
-[[nodiscard]] std::int64_t total(const Shares& shares, std::int64_t Share::*part = &Share::count);
+[[nodiscard]] std::int64_t total(
+    const Holdings& holdings, std::int64_t Holding::*part = &Holding::count);
 
 // Times are by the database's clock.
 struct LimitUsage {
     Timestamp refilled_at = {}; // see TokenBucket
     Timestamp last_turn = {};   // see RateTurn
-    Shares slots = {};
-    Shares waiting =
-        {}; // the services that have due jobs but no slot, in the order of their arrival
-    Shares stocks = {}; // see TokenStock
+    Holdings slots = {};
+    // The job sets that have due jobs but no slot, in the order of their arrival. Each counts as one slot.
+    Holdings waiting = {};
+    Holdings stocks = {}; // see TokenStock
 
     [[nodiscard]] std::int64_t slots_in_use() const {
-        return total(slots) - total(slots, &Share::spare);
+        return total(slots) - total(slots, &Holding::spare);
     }
     // From this time on, the usage is the same as none.
     [[nodiscard]] Timestamp expiry() const noexcept;
@@ -66,7 +67,7 @@ struct LimitUsage {
     bool operator==(const LimitUsage&) const = default;
 };
 
-// The stored form of all but `refilled_at` is a list of entries, separated by spaces. A share is its
+// The stored form of all but `refilled_at` is a list of entries, separated by spaces. A holding is its
 // members, separated by colons. The entries of `waiting`, `stocks` and `last_turn` begin with a name.
 [[nodiscard]] std::string encode_usage(const LimitUsage& usage);
 // Skips malformed entries, and ignores further fields, which a later version may add.

@@ -37,7 +37,7 @@ Limiter::Limiter(
       book_(book),
       mutex_(mutex),
       // The statement has the subscription's kinds and filters.
-      service_(static_cast<std::int64_t>(stable_hash({queue.plan.inspection.unfinished.text()}))),
+      job_set_(static_cast<std::int64_t>(stable_hash({queue.plan.inspection.unfinished.text()}))),
       maintenance_(runtime, [this](Time now) { return maintain(now); }) {}
 
 Limiter::~Limiter() {
@@ -121,7 +121,7 @@ bool Limiter::confirm(Lock& lock, const Allowance& allowance, bool promptly) {
     for (const auto& [id, entry] : allowance.entries) {
         const bool verified = entry.charged == 0 || book_.account(id).verified(now);
         const bool refunds =
-            entry.charged < entry.grant.jobs && entry.grant.rate && !entry.grant.from_stock;
+            entry.charged < entry.grant.jobs && entry.grant.rate && entry.grant.price > 0;
         if (!verified) unverified.push_back(id);
         if (!verified || (promptly && refunds)) demands[id] = {};
     }
@@ -191,7 +191,7 @@ void Limiter::update_rows(Lock& lock, Demands& demands, LimitAccount::Duration l
     // Under leases a crash frees no job before its lease ends, so slots need no holder's lock.
     if (has_slots && !has_holder_lock_ && queue_.table.strategy() != ClaimStrategy::lease)
         has_holder_lock_ = unlocked(lock, [&] { return holder_locks_.acquire(ledger); });
-    const LimitAccount::Holder holder{ledger.holder(), has_holder_lock_, service_};
+    const LimitAccount::Holder holder{ledger.holder(), has_holder_lock_, job_set_};
     const Time read_at = queue_.timeline.now();
     const auto commit = [&](const AccountId& id, const LimitAccount::Update& update) {
         demands[id].grant = book_.account(id).commit(update, read_at, queue_.timeline.now());

@@ -77,7 +77,7 @@ private:
     HolderLocks& holder_locks_;
     LimitBook& book_;
     std::mutex& mutex_;
-    const std::int64_t service_; // see LimitAccount
+    const std::int64_t job_set_; // see LimitAccount
 
     // Only the owner of the turn grants jobs, erases accounts and uses the ledger.
     IoTurn::Line line_;

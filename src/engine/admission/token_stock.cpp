@@ -11,8 +11,9 @@ constexpr std::int64_t min_burst = 100;
 constexpr auto max_refill_time = 1s;
 // A backlog empties the bucket well within this time, if it can reach the rate at all.
 constexpr auto min_time_of_plenty = 1s;
-// A claim that outgrows the stock gets nothing, so that must stay rare.
-constexpr auto pause_after_overflow = 10s;
+// If the traffic is above half of the rate, a stock empties the bucket, and delays jobs until it is gone.
+// A claim that outgrows the stock gets nothing. Both must stay rare.
+constexpr auto time_after_shortage = 5min;
 // An entry must outlast the second in which tokens are taken, the wait of a prefetched job and the refill time.
 constexpr auto min_validity = 3s;
 
@@ -31,7 +32,7 @@ void TokenStock::refill(
     Timestamp now) {
     used_.erase(used_.begin(), used_.upper_bound(now));
     auto& stocks = usage.stocks;
-    auto own = std::ranges::find(stocks, holder, &Share::holder);
+    auto own = std::ranges::find(stocks, holder, &Holding::holder);
     if (own == stocks.end()) own = stocks.insert(own, {.holder = holder});
 
     const std::int64_t needed = resting(now) + jobs;
@@ -39,12 +40,9 @@ void TokenStock::refill(
     const auto size = needed <= own->count ? own->count : std::min(needed + needed / 2, room);
     const std::int64_t cost = 2 * std::max<std::int64_t>(size - own->count, 0);
     const std::int64_t plenty = bucket.tokens() - bucket.burst() / 4;
-    if (plenty < 0)
-        opens_at_ = Timestamp::max();
-    else if (opens_at_ == Timestamp::max())
-        opens_at_ = now + min_time_of_plenty;
     const bool fits = needed <= size && size <= room && cost <= plenty;
-    if (is_open_ && !fits) opens_at_ = std::max(opens_at_, now + pause_after_overflow);
+    if (!opens_at_) opens_at_ = now + min_time_of_plenty;
+    if (plenty < 0 || (is_open_ && !fits)) opens_at_ = now + time_after_shortage;
     is_open_ = wanted && fits && size > 0 && now >= opens_at_;
 
     own->count = size_ = is_open_ ? size : std::min(own->count, resting(now));

@@ -13,6 +13,7 @@
 #include "engine/admission/limit_usage.hpp"
 
 #include <map>
+#include <optional>
 
 namespace rowq::detail::admission {
 
@@ -50,7 +51,7 @@ private:
     std::int64_t size_ = 0;
     bool is_open_ = false;
     std::map<Timestamp, std::int64_t> used_; // by the time from which they may be used again
-    Timestamp opens_at_ = Timestamp::max();  // max(): the bucket was low when it was last seen
+    std::optional<Timestamp> opens_at_;      // empty until the first refill()
 };
 
 } // namespace rowq::detail::admission

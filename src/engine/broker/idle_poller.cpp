@@ -36,7 +36,7 @@ constexpr db::RunOptions poll_limits{
 // Every third poll also asks whether the server has become read-only.
 constexpr unsigned polls_per_probe = 3;
 
-// Any other poll goes with the table's last poll before it is due.
+// A poll that is not early needs no round trip: it goes with the table's last poll before it is due.
 bool is_early(const consume::PollPacer::Poll& poll) noexcept {
     return poll.wait < control::TablePoll::interval;
 }
@@ -195,6 +195,10 @@ std::vector<IdlePoller::Requests> IdlePoller::due_requests(Occasion occasion) co
             if (is_due) consumer->wakeups().poll_by_claim();
             continue;
         }
+        // An early poll stays small, because it takes along only those that are nearly due.
+        if (occasion == Occasion::early_poll &&
+            (!is_early(*poll) || poll->due > now + poll->wait / 2))
+            continue;
         const auto& queue = consumer->queue();
         const auto name = queue.table.sharded() ? std::string_view(queue.name) : "";
         auto& group = groups[{queue.plan.inspection.due_queues.text(), name}];

@@ -17,7 +17,7 @@ using Consumers = std::vector<std::unique_ptr<consume::Consumer>>;
 
 // Sends one round trip per table and second. It asks for the due jobs of all queues, so a thousand idle
 // subscriptions cost little more than one, and it carries the questions of the table's TablePoll. A
-// subscription that wants an earlier poll gets one more, for all queues of its table. The poller also
+// subscription that wants an earlier poll gets one more, which it shares with others that do. The poller also
 // has consumers release prefetched jobs that have gone stale, notices a failover, and reports when
 // the pool has reconnected.
 class IdlePoller {

@@ -2,12 +2,28 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 namespace rowq::detail::broker {
 
 namespace {
 
 // The poll makes up for a member that has crashed, so it must come soon.
 constexpr std::chrono::seconds max_rota_poll_interval{5};
+
+// The longest time between polls while notifications are paused. A process's only queue is the busy one,
+// whose jobs set the pace. Among several, most are usually quiet, and their jobs must not wait long either.
+constexpr std::chrono::milliseconds max_wait_of_only_queue{1'000};
+constexpr std::chrono::milliseconds max_wait_of_several_queues{200};
+
+// Subscriptions share a poll only if they have the same table, kinds and filters. Many different
+// polls would cost more than the notifications.
+bool has_few_polls(std::span<const std::unique_ptr<consume::Consumer>> consumers) {
+    constexpr std::size_t max_polls = 4;
+    std::set<std::string_view> polls;
+    for (const auto& one : consumers) polls.insert(one->queue().plan.inspection.due_queues.text());
+    return polls.size() <= max_polls;
+}
 
 // The statement has the table, the kinds and the filters, and the URL has the user and the search path. Processes
 // whose hashes differ without need form two rotas, which costs a second claim.
@@ -26,7 +42,10 @@ std::optional<std::uint64_t> rota_id_of(const consume::Consumer& consumer) {
 NotifiedQueues::NotifiedQueues(
     runtime::Timeline timeline, std::span<const std::unique_ptr<consume::Consumer>> consumers,
     notify::Notifier& notifier)
-    : timeline_(std::move(timeline)), notifier_(notifier), member_id_(runtime::random_number()) {
+    : timeline_(std::move(timeline)),
+      notifier_(notifier),
+      member_id_(runtime::random_number()),
+      may_pause_(has_few_polls(consumers)) {
     for (const auto& one : consumers)
         subscribers_.emplace(
             one.get(), Subscriber{
@@ -34,8 +53,6 @@ NotifiedQueues::NotifiedQueues(
                            notify::Rota(member_id_)});
 }
 
-// The polls of a pause keep pace with the jobs that they find. A queue without a free worker finds
-// none, so its notifications must not cause a pause that would delay the process's other queues.
 std::size_t NotifiedQueues::receive(std::span<const db::Notification> notifications) {
     struct News {
         std::size_t jobs = 0;
@@ -62,29 +79,29 @@ std::size_t NotifiedQueues::receive(std::span<const db::Notification> notificati
     std::size_t jobs = 0;
     for (const auto& [consumer, its] : news) {
         using enum consume::Scheduler::Load;
-        const auto load = consumer->wakeups().load();
-        if (load != full || subscribers_.size() == 1) jobs += its.jobs;
+        jobs += its.jobs;
         if (is_paused_) continue;
+        const auto load = consumer->wakeups().load();
         if (its.has_turn) consumer->wakeups().wake();
         if (load == idle || (load == full && its.has_turn)) announce(*consumer, load == idle);
     }
-    return std::min(jobs, notifications.size()); // one notification may concern many queues
+    // One notification may concern many queues.
+    return may_pause_ ? std::min(jobs, notifications.size()) : 0;
 }
 
 void NotifiedQueues::pause() {
     is_paused_ = true;
     for (const auto& [consumer, its] : subscribers_) {
         withdraw(*consumer);
-        consumer->wakeups().set_notifications(consume::PollPacer::Notifications::paused);
+        consumer->wakeups().pause_notifications(
+            subscribers_.size() == 1 ? max_wait_of_only_queue : max_wait_of_several_queues);
     }
     start_afresh();
 }
 
 void NotifiedQueues::resume() {
-    if (std::exchange(is_paused_, false)) {
-        for (const auto& [consumer, its] : subscribers_)
-            consumer->wakeups().set_notifications(consume::PollPacer::Notifications::arrive);
-    }
+    is_paused_ = false;
+    for (const auto& one : subscribers_) one.first->wakeups().resume_notifications();
     start_afresh();
 }
 

@@ -40,6 +40,7 @@ private:
     const runtime::Timeline timeline_;
     notify::Notifier& notifier_;
     const std::uint64_t member_id_;
+    const bool may_pause_;
     bool is_paused_ = false;
     std::mutex mutex_; // guards the rotas, and is never held during a call to a consumer
     std::map<consume::Consumer*, Subscriber> subscribers_;

@@ -79,8 +79,7 @@ void WakeRouter::watch_changes() try {
 
 void WakeRouter::fall_back_to_polling(std::string_view warning) const {
     if (!warning.empty()) observer_.on({.kind = Event::Kind::warning, .text = warning});
-    for (const auto& consumer : consumers_)
-        consumer->wakeups().set_notifications(consume::PollPacer::Notifications::none);
+    for (const auto& consumer : consumers_) consumer->wakeups().poll_at_pace();
 }
 
 void WakeRouter::start_polling(const control::TablePolls& tables) {

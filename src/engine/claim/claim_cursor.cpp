@@ -70,7 +70,7 @@ void ClaimCursor::finish(const Start& start, Cursor last, bool full, Time now) {
 
 void ClaimCursor::request_rescan() noexcept {
     rescan_requested_ = true;
-    if (bloated_) want_probe(full_claims_ == backlog_claims ? interval : routine_probe_pause);
+    if (bloated_) want_probe(routine_probe_pause);
 }
 
 void ClaimCursor::want_probe(Time::duration pause) noexcept {

@@ -53,6 +53,7 @@ void Claimer::check_readiness() {
 Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
     if (config_.options->readiness_check) check_readiness();
     const Time sent = queue_.timeline.now();
+    const Timestamp began = queue_.clock.now();
     const admission::Admission::Request request{
         claim.limit,
         shutdown_,
@@ -63,7 +64,7 @@ Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settle
                        : batch_wait_.claim(admission_, request);
     if (!claimed) return Scheduler::ClaimFailure::not_sent;
     claim_errors_.claim_succeeded();
-    auto result = make_jobs(*claimed);
+    auto result = make_jobs(*claimed, began);
     if (!result.jobs.empty() && !shutdown_.stop_requested())
         reporter_.report(
             {.kind = Event::Kind::claimed,
@@ -84,17 +85,16 @@ std::shared_ptr<Job> Claimer::make_job(std::unique_ptr<claim::ClaimedJob> held) 
         std::move(held), config_.table, max_attempts, completer_handle_, queue_.timeline);
 }
 
-Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed) {
+Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed, Timestamp began) {
     Scheduler::ClaimResult result{
         .full = claimed.full,
         .blocked = claimed.blocked,
         .rescan_at = claimed.rescan_at,
         .limited_until = claimed.limited_until};
-    const Timestamp now = queue_.clock.now();
     for (auto& held : claimed.rows) {
         result.bytes += size_in_bytes(held->content);
         if (const auto due_at = held->content.due_at)
-            result.longest_wait = std::max(result.longest_wait, std::optional(now - *due_at));
+            result.longest_wait = std::max(result.longest_wait.value_or(0us), began - *due_at);
         auto job = make_job(std::move(held));
         if (config_.attach) job->attach(config_.attach(job->content, false));
         job->record = config_.recorder->begin(config_.table, job->content);

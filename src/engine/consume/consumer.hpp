@@ -138,7 +138,9 @@ private:
     [[nodiscard]] bool outcome_may_wait(const Job& job, Completer::Caller caller) const;
     void wake_threads(Time now) noexcept; // needs the lock
     void dispatch(Time now) noexcept;     // needs the lock
-    bool rebalance(Time now) noexcept { return pool_ && pool_->rebalance(scheduler_, now); }
+    void rebalance(Time now) noexcept {
+        if (pool_) pool_->rebalance(scheduler_, now);
+    }
     void unlock_and_release(Lock& lock) noexcept;
 
     Advice on_settling(Job& job, Completer::Caller caller) override;

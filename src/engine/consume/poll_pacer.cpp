@@ -17,23 +17,13 @@ constexpr std::chrono::milliseconds shortest_wait{25};
 
 // A claim whose oldest job has waited this long leaves the pace as it is. The value comes from the
 // fleet simulation, in which it gives a median wait of about 25 ms.
-constexpr std::chrono::milliseconds target_wait{22};
+constexpr std::chrono::milliseconds target_wait{20};
 
 } // namespace
 
-PollPacer::Duration PollPacer::max_wait() const noexcept {
-    if (notifications_ != Notifications::paused) return interval_;
-    return std::min<Duration>(interval_, std::chrono::seconds(1));
-}
-
-PollPacer::Duration PollPacer::min_wait() const noexcept {
-    if (notifications_ == Notifications::arrive) return interval_;
-    return std::min(max_wait(), std::max<Duration>(max_wait() / 25, shortest_wait));
-}
-
-void PollPacer::set_notifications(Notifications notifications) noexcept {
-    notifications_ = notifications;
-    wait_ = notifications == Notifications::paused ? min_wait() : interval_;
+void PollPacer::poll_at_pace(Duration max_wait) noexcept {
+    wait_ = max_wait_ = std::min(interval_, max_wait);
+    min_wait_ = std::min(max_wait_, std::max<Duration>(max_wait_ / 25, shortest_wait));
 }
 
 PollPacer::Time PollPacer::next_claim(std::size_t pending_claims) const noexcept {
@@ -46,6 +36,12 @@ std::optional<PollPacer::Poll> PollPacer::next_poll() const noexcept {
     return Poll{next_poll_, state_ == State::idle ? wait_ : Duration::zero(), epoch_};
 }
 
+// The poll may have come early, along with that of another queue, and must not shorten a backoff.
+void PollPacer::poll_found_jobs() noexcept {
+    wake();
+    if (state_ == State::failing) claim_by(next_poll_);
+}
+
 void PollPacer::poll_found_nothing(Time now, WakeEpoch epoch, double jitter) noexcept {
     if (epoch == epoch_ && next_poll()) become_idle(now, jitter);
 }
@@ -55,7 +51,7 @@ void PollPacer::found_jobs(std::optional<Duration> longest_wait) noexcept {
     expects_skew_ = false;
     const Duration seen = std::max<Duration>(longest_wait.value_or(interval_), target_wait / 2);
     const auto scaled = std::chrono::duration_cast<Duration>(wait_ * (1.0 * target_wait / seen));
-    wait_ = std::clamp(scaled, min_wait(), max_wait());
+    wait_ = std::clamp(scaled, min_wait_, max_wait_);
 }
 
 void PollPacer::claim_was_full() noexcept {
@@ -79,7 +75,7 @@ void PollPacer::claim_was_short(Time now, WakeEpoch epoch, double jitter) noexce
 void PollPacer::become_idle(Time now, double jitter) noexcept {
     state_ = State::idle;
     failures_ = 0;
-    if (!std::exchange(has_found_jobs_, false)) wait_ = std::min(wait_ * 2, max_wait());
+    if (!std::exchange(has_found_jobs_, false)) wait_ = std::min(wait_ * 2, max_wait_);
     if (std::exchange(expects_skew_, false)) wait_ = std::min<Duration>(interval_, shortest_wait);
     next_poll_ = now + std::chrono::duration_cast<Time::duration>(wait_ * (1 - jitter / 4));
 }

@@ -21,7 +21,7 @@ namespace rowq::detail::consume {
 // Without notifications, polls decide how long a job waits. The processes of a queue should then poll
 // about 40 times a second in all, but none knows how many others there are. The jobs show that: if a
 // claim finds one that has waited long, the fleet polls too rarely, and if it finds only new jobs or
-// none, too often. So each process scales its own pause by the wait that it sees.
+// none, too often. So each process scales the time between its own polls by the wait that it sees.
 //
 // Does no I/O. `jitter` arguments are random numbers in [0, 1). Not thread safe.
 class PollPacer {
@@ -39,12 +39,9 @@ public:
     PollPacer(std::chrono::milliseconds interval, std::size_t max_concurrent_claims) noexcept
         : interval_(interval), max_concurrency_(max_concurrent_claims) {}
 
-    enum class Notifications : std::uint8_t {
-        arrive,
-        paused, // for a few seconds, so even a long poll interval must not delay jobs
-        none,
-    };
-    void set_notifications(Notifications notifications) noexcept;
+    // Call when no notifications arrive. Polls then follow the traffic, at most `max_wait` apart.
+    void poll_at_pace(Duration max_wait = Duration::max()) noexcept;
+    void rely_on_notifications() noexcept { wait_ = min_wait_ = max_wait_ = interval_; }
 
     // The earliest time for another claim; Time::max() if a pending claim or a poll has to come first.
     [[nodiscard]] Time next_claim(std::size_t pending_claims = 0) const noexcept;
@@ -54,8 +51,9 @@ public:
         Duration wait; // since the previous claim or poll, without jitter; zero after a failure
         WakeEpoch epoch;
     };
-    // Empty if a claim comes first. Answer with claim_now(), poll_found_nothing() or claim_failed().
+    // Empty if a claim comes first. Answer with claim_now(), claim_failed() or one of the next two.
     [[nodiscard]] std::optional<Poll> next_poll() const noexcept;
+    void poll_found_jobs() noexcept;
     void poll_found_nothing(Time now, WakeEpoch epoch, double jitter) noexcept;
     // Ensures that a claim follows no later than `time`.
     void claim_by(Time time) noexcept { deadline_ = std::min(deadline_, time); }
@@ -97,13 +95,12 @@ private:
     static constexpr int backlog_threshold = 8;
     enum class State : std::uint8_t { active, idle, failing };
 
-    [[nodiscard]] Duration max_wait() const noexcept;
-    [[nodiscard]] Duration min_wait() const noexcept;
     void become_idle(Time now, double jitter) noexcept;
 
     Duration interval_;
     Duration wait_ = interval_; // between polls
-    Notifications notifications_ = Notifications::arrive;
+    Duration min_wait_ = interval_;
+    Duration max_wait_ = interval_;
     std::size_t max_concurrency_;
     std::size_t concurrency_ = 1;
     State state_ = State::active;

@@ -395,10 +395,9 @@ void Scheduler::wake() noexcept {
     pacer_.wake();
 }
 
-// A wake-up alone would not end a backoff.
 void Scheduler::poll_found_jobs() noexcept {
-    wake();
-    pacer_.claim_now();
+    drained_ = false;
+    pacer_.poll_found_jobs();
 }
 
 void Scheduler::poll_found_nothing(WakeEpoch epoch, Time now) noexcept {

@@ -20,24 +20,18 @@ void SharedPool::start() {
     started_ = true;
 }
 
-bool SharedPool::rebalance(const Scheduler& caller, Scheduler::Time now) noexcept {
-    if (!started_) return false;
+void SharedPool::rebalance(const Scheduler& caller, Scheduler::Time now) noexcept {
+    if (!started_) return;
     for (std::size_t i = 0; i < members_.size(); ++i)
         uses_[i] = members_[i].scheduler->slot_use(now);
     arbiter_.grant(uses_);
     const std::size_t free = free_workers();
-    bool caller_changed = false;
     for (std::size_t i = 0; i < members_.size(); ++i) {
         Scheduler& scheduler = *members_[i].scheduler;
         Scheduler::Grant grant{.may_start = free > jobs_before(i)};
         if (uses_[i].wanted > 0) grant.claims = uses_[i].granted;
-        if (!scheduler.set_grant(grant)) continue;
-        if (&scheduler == &caller)
-            caller_changed = true;
-        else
-            members_[i].wake(now);
+        if (scheduler.set_grant(grant) && &scheduler != &caller) members_[i].wake(now);
     }
-    return caller_changed;
 }
 
 // A prefetched job lets those go first that were claimed for a free worker, are more urgent, or have waited longer.

@@ -35,8 +35,8 @@ public:
     void start();
 
     // Call after each change of a member's state, and before Scheduler::next() with the same time.
-    // Wakes the other members that may act now. Returns whether the caller's grant has changed.
-    bool rebalance(const Scheduler& caller, Scheduler::Time now) noexcept;
+    // Wakes the other members that may act now.
+    void rebalance(const Scheduler& caller, Scheduler::Time now) noexcept;
 
     [[nodiscard]] std::size_t free_workers() const noexcept;
 

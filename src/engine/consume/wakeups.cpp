@@ -1,5 +1,7 @@
 #include "engine/consume/wakeups.hpp"
 
+#include <utility>
+
 namespace rowq::detail::consume {
 
 void Wakeups::wake() {
@@ -20,9 +22,22 @@ Scheduler::Load Wakeups::load() const {
     return scheduler_.load(queue_.timeline.now(), shared_.free_shared_workers());
 }
 
-void Wakeups::set_notifications(PollPacer::Notifications notifications) {
+void Wakeups::poll_at_pace() {
     const std::lock_guard lock(shared_.mutex);
-    scheduler_.pacer().set_notifications(notifications);
+    scheduler_.pacer().poll_at_pace();
+}
+
+// Jobs are arriving, so the polls begin at the fastest pace.
+void Wakeups::pause_notifications(std::chrono::milliseconds max_wait) {
+    const std::lock_guard lock(shared_.mutex);
+    are_notifications_paused_ = true;
+    scheduler_.pacer().poll_at_pace(max_wait);
+    scheduler_.pacer().found_jobs(std::nullopt);
+}
+
+void Wakeups::resume_notifications() {
+    const std::lock_guard lock(shared_.mutex);
+    if (std::exchange(are_notifications_paused_, false)) scheduler_.pacer().rely_on_notifications();
 }
 
 // A poll is wanted even if all workers are busy, so that the first free one knows of the jobs.
@@ -35,6 +50,10 @@ std::optional<Wakeups::Poll> Wakeups::next_poll() const {
 
 void Wakeups::poll_by_claim() {
     const std::lock_guard lock(shared_.mutex);
+    if (are_notifications_paused_) { // as a notification would, it makes the claim look everywhere
+        admission_.wake();
+        scheduler_.wake();
+    }
     scheduler_.pacer().claim_now();
     shared_.dispatch(queue_.timeline.now());
 }

@@ -29,7 +29,11 @@ public:
     // Like wake(), for a caller that has the mutex and dispatches afterwards.
     void wake_locked();
     [[nodiscard]] Scheduler::Load load() const;
-    void set_notifications(PollPacer::Notifications notifications);
+    // Call if the database has no notifications, or they do not arrive.
+    void poll_at_pace();
+    // Between these two calls, polls stand in for notifications, and are at most `max_wait` apart.
+    void pause_notifications(std::chrono::milliseconds max_wait);
+    void resume_notifications();
 
     struct Poll : PollPacer::Poll {
         // It is not enough to ask whether jobs are due. The subscription also checks something when it
@@ -51,6 +55,7 @@ private:
     ClaimErrors& errors_;
     const DeliveryHistory& history_;
     const bool polls_by_claim_;
+    bool are_notifications_paused_ = false; // guarded by the mutex
 };
 
 } // namespace rowq::detail::consume

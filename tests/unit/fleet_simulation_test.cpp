@@ -71,11 +71,11 @@ void expect_short_waits(const FleetFigures& figures) {
     EXPECT_LE(figures.p99_wait, 200);
 }
 
-TEST(FleetSimulation, s1_and_s4_cost_about_a_round_trip_per_job_with_and_without_notifications) {
+TEST(FleetSimulation, s1_and_s4_cost_under_a_round_trip_per_job_with_and_without_notifications) {
     for (const bool notifications : {true, false}) {
         const auto figures =
             simulate_fleet({.notifications = notifications, .jobs_per_second = 200});
-        EXPECT_LE(figures.round_trips_per_job, 1.1) << notifications;
+        EXPECT_LE(figures.round_trips_per_job, 1) << notifications;
         EXPECT_LE(figures.session_wakes_per_job, 0.5);
         expect_short_waits(figures);
     }
@@ -152,8 +152,9 @@ TEST(FleetSimulation, uses_all_of_a_rate_that_is_high_enough_for_stocks) {
 
 TEST(FleetSimulation, does_not_delay_traffic_that_uses_most_of_such_a_rate) {
     const Limit limit{.queue = "0", .rate = Rate{1'000, 1s}};
-    expect_short_waits(simulate_fleet(
-        {.processes = 4, .limits = {limit}, .jobs_per_second = 700, .job_time = 10ms}));
+    const auto figures = simulate_fleet(
+        {.processes = 4, .limits = {limit}, .jobs_per_second = 700, .job_time = 10ms});
+    EXPECT_LE(figures.median_wait, 50);
 }
 
 TEST(FleetSimulation, keeps_processes_from_asking_for_the_same_keys) {

@@ -41,6 +41,7 @@ public:
 
     // Call when no notifications arrive. Polls then follow the traffic, at most `max_wait` apart.
     void poll_at_pace(Duration max_wait = Duration::max()) noexcept;
+    [[nodiscard]] bool is_paced() const noexcept { return min_wait_ < max_wait_; }
     void rely_on_notifications() noexcept { wait_ = min_wait_ = max_wait_ = interval_; }
 
     // The earliest time for another claim; Time::max() if a pending claim or a poll has to come first.
@@ -104,7 +105,7 @@ private:
     std::size_t max_concurrency_;
     std::size_t concurrency_ = 1;
     State state_ = State::active;
-    bool has_found_jobs_ = false; // since it was last idle
+    std::optional<Duration> seen_wait_; // the longest of any job since it was last idle
     bool expects_skew_ = false;
     Time next_poll_{};
     Time deadline_ = Time::max(); // see claim_by()

@@ -24,6 +24,11 @@ constexpr std::chrono::seconds prefetch_pause{1};
 // looks again this often.
 constexpr std::chrono::seconds suspect_poll_interval{1};
 
+// Under steady traffic, a claim often fills all free workers. Each of them would then claim a single job when
+// it is done. So as long as the fleet keeps up, the next claim waits until half of the workers are free.
+constexpr std::chrono::milliseconds max_young_wait{100};
+constexpr std::chrono::milliseconds max_gathering{200};
+
 // How long a claim or settlement that does not return keeps the workers of a shared pool waiting.
 constexpr std::chrono::seconds max_slot_reservation{3};
 
@@ -77,8 +82,9 @@ Scheduler::Time Scheduler::next_claim_time() const noexcept {
 // concurrent claims, because the settlement may be stuck waiting for a lock.
 Scheduler::Time Scheduler::next_claim_time_if_granted() const noexcept {
     if (!is_open()) return Time::max();
-    const Time time = pacer_.next_claim(claims_);
+    Time time = pacer_.next_claim(claims_);
     if (time == Time::max() || claim_budget() == 0) return Time::max();
+    if (startable_tasks() < running_tasks()) time = std::max(time, gather_until_);
     return rejected_.empty() ? time : std::max(time, rejected_deadline_);
 }
 
@@ -273,6 +279,11 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
         pacer_.claim_was_full();
     else
         pacer_.claim_was_short(now, claim.epoch, jitter());
+    const bool keeps_up = !jobs.empty() && queue_wait_.value_or(max_young_wait) < max_young_wait;
+    // In a pool, a less urgent queue would take the free workers meanwhile.
+    const bool gathers =
+        result.full && keeps_up && pacer_.is_paced() && prefetches() && config_.pool_size == 0;
+    gather_until_ = gathers ? now + max_gathering : Time{};
     held_until_ = result.limited_until.value_or(result.rescan_at.value_or(Time::max()));
     if (result.rescan_at) pacer_.claim_by(*result.rescan_at);
     if (has_left_suspects_) pacer_.claim_by(now + suspect_poll_interval);

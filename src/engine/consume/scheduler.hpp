@@ -267,6 +267,7 @@ private:
         false; // it has released a suspect, and no claim has since shown that none is left
     bool may_prefetch_ = config_.has_spare_attempts;
     Time no_prefetch_until_{};
+    Time gather_until_{}; // until then, a claim needs more free workers than busy ones
     std::optional<PollPacer::Duration> queue_wait_; // of the oldest job of the latest claim
     Time last_settlement_{};                        // when the latest settlement began
     bool claimed_since_run_ = false; // true: start a ready job before prefetching more

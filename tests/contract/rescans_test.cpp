@@ -85,6 +85,7 @@ TEST_P(FinishedHead, lets_few_jobs_of_a_backlog_overtake_an_urgent_one) {
 
     std::vector<long long> overtaken;
     for (long long id = 101'001; id <= 101'003; ++id) {
+        ASSERT_TRUE(eventually([&] { return starts > urgent_start + 1; })) << "back in the backlog";
         urgent_start = 0;
         add({.id = id, .priority = -1});
         const int before = starts;

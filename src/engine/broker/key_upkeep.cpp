@@ -171,7 +171,11 @@ KeyUpkeep::KeyUpkeep(
     const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
     const std::vector<const consume::Consumer*>& consumers)
     : first_(*consumers.front()),
-      polls_itself_(std::ranges::any_of(consumers, &consume::Consumer::polls_itself)),
+      polls_itself_(std::ranges::any_of(
+          consumers,
+          [](const auto* one) {
+              return one->config().options->drain || one->config().options->poll_interval < 500ms;
+          })),
       any_deferred_(poll),
       any_ended_window_(poll),
       service_(runtime, [this](Time now) { return step(now); }) {

@@ -33,7 +33,7 @@ private:
     const consume::Consumer& first_;
     const claim::Queue& queue_ = first_.queue();
     const db::RunOptions limits_ = queue_.database.lock_limits(std::chrono::milliseconds(250));
-    const bool polls_itself_; // a subscription does, and so wants its jobs sooner
+    const bool polls_itself_; // a subscription drains or polls often, and so wants its jobs sooner
     std::vector<std::unique_ptr<DeferredJobs>> queues_;
     std::optional<sql::UniqueWindowSql> windows_; // once their table has been found
     control::PolledRead any_deferred_, any_ended_window_;

@@ -40,7 +40,9 @@ Consumer::Consumer(
           shared_, queue_, *claims_, admission_, claim_errors_, delivery_history_,
           config.options->drain || config.options->checks_readiness_while_idle ||
               claimer_.waits_for_batches()) {
-    if (inbox_ != nullptr) outlet_.emplace(shared_, *inbox_, admission_, runner_, queue_.timeline);
+    if (inbox_ != nullptr)
+        outlet_.emplace(
+            shared_, *inbox_, runner_, queue_.timeline, [this](bool on) { set_suspended(on); });
     const auto unused = std::make_shared<std::promise<void>>(); // libc++ copies the deleter
     completer_unused_ = unused->get_future();
     completer_handle_.reset(&completer_, [unused](Completer*) { unused->set_value(); });
@@ -279,6 +281,14 @@ void Consumer::on_lost(const Id& id) {
     const auto job = scheduler_.jobs().find_started(id);
     lock.unlock(); // closing a connection can block
     if (job && job->lost()) as_job(job).free_connection();
+}
+
+void Consumer::set_suspended(bool suspended) {
+    const std::lock_guard lock(mutex_);
+    const Time now = queue_.timeline.now();
+    admission_.set_suspended(suspended);
+    scheduler_.set_restrictions(admission_.restrictions(now));
+    dispatch(now);
 }
 
 void Consumer::set_paused(bool paused, const admission::Admission::Names& groups) {

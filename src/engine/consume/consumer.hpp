@@ -75,6 +75,7 @@ public:
     // Reports a change to the observer. Pausing releases the jobs that have not started.
     // `groups` are the paused FIFO groups of a subscription to all of them.
     void set_paused(bool paused, const admission::Admission::Names& groups = {});
+    void set_suspended(bool suspended); // the program's own pause, which is not reported
     // Returns whether the limits have changed. That releases the jobs that have not started.
     bool set_limits(
         const admission::Limits& limits, const std::shared_ptr<const sql::LimitSql>& sql);

@@ -42,14 +42,6 @@ void Outlet::signal(Scheduler::Time now) noexcept {
         inbox_.readable.clear();
 }
 
-void Outlet::set_suspended(bool suspended) {
-    const std::lock_guard lock(shared_.mutex);
-    const auto now = timeline_.now();
-    admission_.set_suspended(suspended);
-    scheduler_.set_restrictions(admission_.restrictions(now));
-    shared_.dispatch(now);
-}
-
 bool Outlet::has_ended() const {
     const std::lock_guard lock(shared_.mutex);
     return scheduler_.stopping() || scheduler_.drained();

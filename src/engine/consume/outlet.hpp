@@ -1,7 +1,6 @@
 // Hands a subscription's jobs to the application's threads, which ask for them through an Inbox.
 #pragma once
 
-#include "engine/admission/admission.hpp"
 #include "engine/consume/inbox.hpp"
 #include "engine/consume/shared_scheduler.hpp"
 #include "engine/consume/task_runner.hpp"
@@ -15,18 +14,18 @@ class Outlet {
 public:
     // All references must outlive this object.
     Outlet(
-        const SharedScheduler& shared, Inbox& inbox, admission::Admission& admission,
-        TaskRunner& runner, const runtime::Timeline& timeline)
+        const SharedScheduler& shared, Inbox& inbox, TaskRunner& runner,
+        const runtime::Timeline& timeline, std::function<void(bool)> suspend)
         : shared_(shared),
           inbox_(inbox),
-          admission_(admission),
           runner_(runner),
-          timeline_(timeline) {}
+          timeline_(timeline),
+          suspend_(std::move(suspend)) {}
 
     // Calls the handler on this thread with up to `max` jobs, and returns once it has done so, or at
     // the deadline.
     void receive(std::size_t max, runtime::Deadline deadline);
-    void set_suspended(bool suspended);
+    void set_suspended(bool suspended) { suspend_(suspended); }
     [[nodiscard]] bool has_ended() const;
 
     // Call with the mutex after each change of the scheduler's state.
@@ -36,9 +35,9 @@ private:
     const SharedScheduler& shared_;
     Scheduler& scheduler_ = shared_.scheduler;
     Inbox& inbox_;
-    admission::Admission& admission_;
     TaskRunner& runner_;
     const runtime::Timeline& timeline_;
+    const std::function<void(bool)> suspend_;
     std::condition_variable receivable_;
     bool is_readable_ = false; // the inbox's descriptor
 };

@@ -247,8 +247,8 @@ TEST_P(LimitedLeases, a_known_limit_fails_closed_without_its_tables) {
     worker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     worker.start();
     session().run("DROP TABLE rowq_limits; DROP TABLE rowq_limit_usage");
-    ASSERT_TRUE(eventually_reported(Event::Kind::error));
     add({.id = 1});
+    ASSERT_TRUE(eventually_reported(Event::Kind::error));
     ASSERT_TRUE(
         eventually([&] { return recorder->has_said(Event::Kind::warning, "rowq migrate"); }));
     EXPECT_EQ(untouched(), 1);

@@ -8,6 +8,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <set>
+#include <utility>
+
 namespace rowq::test { namespace {
 
 // Lays out SQL by adding line breaks and indentation. A parenthesis that is too long for its line gets lines of
@@ -41,28 +45,25 @@ private:
 
     void add_block(std::string_view sql, std::size_t indent) {
         std::size_t line_indent = indent;
-        for (std::string_view previous; !sql.empty();) {
+        for (std::string_view before, previous; !sql.empty();) {
             const auto word = sql.substr(0, word_length(sql));
             sql.remove_prefix(std::min(word.size() + 1, sql.size()));
+            const bool is_keyword = is_one_of(
+                word, {"SELECT", "FROM", "WHERE", "ORDER", "LIMIT", "UNION", "SET", "CROSS",
+                       "RETURNING", "USING", "FOR", "TABLE"});
+            const bool names_query =
+                word.starts_with("rowq_") && previous.ends_with("),") && sql.starts_with("AS ");
             const bool starts_clause =
-                is_one_of(
-                    word, {"SELECT", "FROM", "WHERE", "ORDER", "LIMIT", "UNION", "SET", "CROSS",
-                           "RETURNING", "USING", "FOR"}) &&
-                previous != "DELETE";
-            const bool is_long = indent + 4 + word.size() > width;
-            if (previous.empty()) {
-            } else if (
-                starts_clause ||
-                (word.starts_with("rowq_") && previous.ends_with("),") && sql.starts_with("AS "))) {
-                start_line(line_indent = indent);
-            } else if (
-                is_one_of(word, {"AND", "OR"}) || (!is_long && column() + word.size() >= width)) {
-                start_line(line_indent = indent + 2);
-            } else {
+                names_query || (is_keyword && !is_one_of(previous, {"DELETE", "DISTINCT"}));
+            const bool starts_condition = is_one_of(word, {"AND", "OR"}) && before != "BETWEEN";
+            const bool needs_new_line =
+                column() + word.size() >= width && indent + 4 + word.size() <= width;
+            if (!previous.empty() && (starts_clause || starts_condition || needs_new_line))
+                start_line(line_indent = starts_clause ? indent : indent + 2);
+            else if (!previous.empty())
                 text_ += ' ';
-            }
             add_word(word, line_indent);
-            previous = word;
+            before = std::exchange(previous, word);
         }
     }
     void add_word(std::string_view word, std::size_t indent) {
@@ -101,12 +102,15 @@ constexpr OddPart odd_parts[] = {
      "Reads any priorities beyond the first 100 as one range. It normally has no rows."},
     {"AS MATERIALIZED",
      "Makes the server choose and lock the rows once. A plan that ran the subquery for each row would claim more jobs than the limit."},
-    {"rowq_range",
-     "Reads several ranges of the index in turn, because their union is not one range."},
     {"pg_try_advisory_lock_shared",
      "Runs only for an expired lease. A worker whose renewal is blocked by another session's row lock holds this lock, and keeps its job."},
     {"<> ALL",
      "Leaves out the jobs that this worker must not take for now. The list is normally empty."},
+    {R"(("unique_slot" > 0))",
+     "Leaves out a job that waits for another one with the same unique key."},
+    {"2147483647",
+     "Counts the attempt, without failing on a value that another program has written."},
+    {"AS o0", "Returns the sort key, because `UPDATE` returns its rows in no particular order."},
     {"rowq_once",
      "Has one row, but the planner assumes 1,000. It therefore expects many lookups, and chooses the primary key over larger indexes that contain the id."},
     {"BETWEEN rowq_id AND rowq_id",

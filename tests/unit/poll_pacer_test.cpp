@@ -92,6 +92,8 @@ TEST(PollPacer, WithoutNotificationsSlowsDownWhileOthersKeepTheJobsYoung) {
     PollPacer pacer(1s, 1);
     pacer.poll_at_pace();
     pacer.found_jobs(1h);
+    pacer.found_jobs(1ms); // the oldest job since the last poll counts
+    pacer.claim_was_short(start, pacer.epoch(), 0);
     for (const auto expected : {80ms, 160ms, 320ms, 640ms, 1'000ms, 1'000ms}) {
         pacer.found_jobs(1ms);
         pacer.claim_was_short(start, pacer.epoch(), 0);

@@ -110,6 +110,7 @@ TEST_F(SharedPoolTest, a_failing_queue_retries_with_one_worker) {
     start_by_priority(4);
     high->claim_failed(claim(*high), Scheduler::ClaimFailure::error, now);
     now += PollPacer::first_backoff;
+    high->poll_found_jobs();
     EXPECT_EQ(claim(*high).limit, 1U);
     EXPECT_EQ(claim(*low).limit, 3U);
 }

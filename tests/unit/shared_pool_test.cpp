@@ -84,8 +84,7 @@ TEST_F(SharedPoolTest, a_wake_up_or_a_due_poll_takes_the_next_free_worker) {
         deliver(*high, claim(*high), 0);
         deliver(*low, claim(*low), 1);
         const auto task = run(*low);
-        if (notified) high->wake();
-        now += notified ? 0s : 1s;
+        notified ? high->wake() : high->pacer().claim_now();
         EXPECT_TRUE(waits(*high));
         finish(*low, task);
         EXPECT_TRUE(waits(*low));

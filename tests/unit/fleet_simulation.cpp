@@ -320,8 +320,7 @@ private:
         pacer.rely_on_notifications();
         if (is_paused) {
             announce(process, false);
-            pacer.poll_at_pace(1s);
-            pacer.found_jobs(std::nullopt);
+            pacer.stand_in_for_notifications();
         }
         process.rota.forget();
         wake(process);

@@ -84,11 +84,24 @@ TEST(FleetSimulation, s1_and_s4_cost_under_a_round_trip_per_job_with_and_without
 TEST(FleetSimulation, polls_keep_waits_short_in_fleets_of_any_size) {
     for (const std::size_t processes : {1U, 2U, 16U, 64U}) {
         SCOPED_TRACE(processes);
-        const auto figures =
-            simulate_fleet({.processes = processes, .jobs_per_second = 60, .job_time = 20ms});
+        // A process slows down only after it has found a few young jobs, and of 64 each finds one a second.
+        const auto figures = simulate_fleet(
+            {.processes = processes, .jobs_per_second = 60, .job_time = 20ms, .warm_up = 10s});
         EXPECT_LE(figures.claims_per_job, 1);
         expect_short_waits(figures);
     }
+}
+
+// The end of each job causes a claim, which finds young jobs or none.
+TEST(FleetSimulation, polls_keep_their_pace_under_a_small_limit) {
+    expect_short_waits(simulate_fleet(
+        {.processes = 1, .limits = {{"0", false, 2}}, .jobs_per_second = 100, .job_time = 5ms}));
+}
+
+TEST(FleetSimulation, polls_find_the_rare_jobs_of_a_service_on_a_busy_queue) {
+    const auto figures =
+        simulate_fleet({.processes = 50, .services = 50, .jobs_per_second = 50, .job_time = 5ms});
+    EXPECT_LE(figures.median_wait, 120);
 }
 
 TEST(FleetSimulation, s2_answers_each_notification_at_once_with_one_claim) {

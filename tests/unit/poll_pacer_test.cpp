@@ -60,6 +60,7 @@ using Waits = std::vector<std::chrono::milliseconds>;
 Waits waits(PollPacer& pacer, std::chrono::milliseconds interval) {
     Waits result;
     do {
+        pacer.claim_now();
         pacer.claim_was_short(start, pacer.epoch(), 0);
         result.push_back(time_to_poll(pacer));
     } while (result.back() < interval);
@@ -95,6 +96,7 @@ TEST(PollPacer, WithoutNotificationsSlowsDownWhileOthersKeepTheJobsYoung) {
     pacer.found_jobs(1ms); // the oldest job since the last poll counts
     pacer.claim_was_short(start, pacer.epoch(), 0);
     for (const auto expected : {80ms, 160ms, 320ms, 640ms, 1'000ms, 1'000ms}) {
+        pacer.claim_now();
         pacer.found_jobs(1ms);
         pacer.claim_was_short(start, pacer.epoch(), 0);
         EXPECT_EQ(time_to_poll(pacer), expected);
@@ -111,12 +113,11 @@ TEST(PollPacer, WaitsAtLeast25MillisecondsUnlessTheIntervalIsShorter) {
     EXPECT_EQ(waits(all_the_time, 5ms), Waits{5ms});
 }
 
-TEST(PollPacer, PollsEverySecondDuringAPauseOfNotifications) {
+TEST(PollPacer, PollsAQuietQueueFiveTimesASecondDuringAPauseOfNotifications) {
     PollPacer pacer(1h, 1);
-    pacer.poll_at_pace(1s);
-    pacer.found_jobs(1h);
-    EXPECT_EQ(waits(pacer, 1s), (Waits{40ms, 80ms, 160ms, 320ms, 640ms, 1s}));
-    EXPECT_EQ(waits(pacer, 1s), Waits{1s});
+    pacer.stand_in_for_notifications();
+    EXPECT_EQ(waits(pacer, 200ms), (Waits{80ms, 160ms, 200ms}));
+    EXPECT_EQ(waits(pacer, 200ms), Waits{200ms});
 }
 
 TEST(PollPacer, NeedsNoPollBeforeAClaimThatIsDueAnyway) {

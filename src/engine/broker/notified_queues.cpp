@@ -11,11 +11,6 @@ namespace {
 // The poll makes up for a member that has crashed, so it must come soon.
 constexpr std::chrono::seconds max_rota_poll_interval{5};
 
-// The longest time between polls while notifications are paused. A process's only queue is the busy one,
-// whose jobs set the pace. Among several, most are usually quiet, and their jobs must not wait long either.
-constexpr std::chrono::milliseconds max_wait_of_only_queue{1'000};
-constexpr std::chrono::milliseconds max_wait_of_several_queues{200};
-
 // Subscriptions share a poll only if they have the same table, kinds and filters. Many different
 // polls would cost more than the notifications.
 bool has_few_polls(std::span<const std::unique_ptr<consume::Consumer>> consumers) {
@@ -93,8 +88,7 @@ void NotifiedQueues::pause() {
     is_paused_ = true;
     for (const auto& [consumer, its] : subscribers_) {
         withdraw(*consumer);
-        consumer->wakeups().pause_notifications(
-            subscribers_.size() == 1 ? max_wait_of_only_queue : max_wait_of_several_queues);
+        consumer->wakeups().pause_notifications();
     }
     start_afresh();
 }

@@ -21,9 +21,18 @@ constexpr std::chrono::milliseconds target_wait{20};
 
 } // namespace
 
-void PollPacer::poll_at_pace(Duration max_wait) noexcept {
-    wait_ = max_wait_ = std::min(interval_, max_wait);
-    min_wait_ = std::min(max_wait_, std::max<Duration>(max_wait_ / 25, shortest_wait));
+void PollPacer::poll_at_pace() noexcept {
+    rely_on_notifications();
+    min_wait_ = std::min(interval_, std::max<Duration>(interval_ / 25, shortest_wait));
+}
+
+// The notifications may be for another queue, for other kinds or for delayed jobs. So empty polls do not
+// show that other processes keep this subscription's jobs from waiting. Only young jobs do.
+void PollPacer::stand_in_for_notifications() noexcept {
+    using namespace std::chrono_literals;
+    wait_ = min_wait_ = std::min<Duration>(interval_, 40ms);
+    max_quiet_wait_ = std::min<Duration>(interval_, 200ms);
+    max_wait_ = std::min<Duration>(interval_, 1s);
 }
 
 PollPacer::Time PollPacer::next_claim(std::size_t pending_claims) const noexcept {
@@ -38,12 +47,15 @@ std::optional<PollPacer::Poll> PollPacer::next_poll() const noexcept {
 
 // The poll may have come early, along with that of another queue, and must not shorten a backoff.
 void PollPacer::poll_found_jobs() noexcept {
+    was_polled_ = true;
     wake();
     if (state_ == State::failing) claim_by(next_poll_);
 }
 
 void PollPacer::poll_found_nothing(Time now, WakeEpoch epoch, double jitter) noexcept {
-    if (epoch == epoch_ && next_poll()) become_idle(now, jitter);
+    if (epoch != epoch_ || !next_poll()) return;
+    was_polled_ = true;
+    become_idle(now, jitter);
 }
 
 void PollPacer::found_jobs(std::optional<Duration> longest_wait) noexcept {
@@ -72,13 +84,14 @@ void PollPacer::claim_was_short(Time now, WakeEpoch epoch, double jitter) noexce
 void PollPacer::become_idle(Time now, double jitter) noexcept {
     state_ = State::idle;
     failures_ = 0;
-    if (const auto seen = std::exchange(seen_wait_, std::nullopt)) {
-        const double factor = 1.0 * target_wait / std::max<Duration>(*seen, target_wait / 2);
-        wait_ =
-            std::clamp(std::chrono::duration_cast<Duration>(wait_ * factor), min_wait_, max_wait_);
-    } else {
-        wait_ = std::min(wait_ * 2, max_wait_);
-    }
+    // A claim after a wake-up comes early, so young jobs or none do not mean that polls are too frequent.
+    const double max_factor = std::exchange(was_polled_, false) ? 2 : 1;
+    const auto seen = std::exchange(seen_wait_, std::nullopt);
+    const double factor =
+        seen ? std::min(1.0 * target_wait / std::max(*seen, Duration(1)), max_factor) : max_factor;
+    const Duration longest = seen ? max_wait_ : std::max(wait_, max_quiet_wait_);
+    wait_ = std::min(std::chrono::duration_cast<Duration>(wait_ * factor), longest);
+    if (seen) wait_ = std::max(wait_, min_wait_);
     if (std::exchange(expects_skew_, false)) wait_ = std::min<Duration>(interval_, shortest_wait);
     next_poll_ = now + std::chrono::duration_cast<Time::duration>(wait_ * (1 - jitter / 4));
 }

@@ -39,10 +39,14 @@ public:
     PollPacer(std::chrono::milliseconds interval, std::size_t max_concurrent_claims) noexcept
         : interval_(interval), max_concurrency_(max_concurrent_claims) {}
 
-    // Call when no notifications arrive. Polls then follow the traffic, at most `max_wait` apart.
-    void poll_at_pace(Duration max_wait = Duration::max()) noexcept;
+    // Call when no notifications arrive. Polls then follow the traffic.
+    void poll_at_pace() noexcept;
+    // Like poll_at_pace(), while notifications are paused. Even a long interval must not delay jobs then.
+    void stand_in_for_notifications() noexcept;
     [[nodiscard]] bool is_paced() const noexcept { return min_wait_ < max_wait_; }
-    void rely_on_notifications() noexcept { wait_ = min_wait_ = max_wait_ = interval_; }
+    void rely_on_notifications() noexcept {
+        wait_ = min_wait_ = max_quiet_wait_ = max_wait_ = interval_;
+    }
 
     // The earliest time for another claim; Time::max() if a pending claim or a poll has to come first.
     [[nodiscard]] Time next_claim(std::size_t pending_claims = 0) const noexcept;
@@ -58,7 +62,10 @@ public:
     void poll_found_nothing(Time now, WakeEpoch epoch, double jitter) noexcept;
     // Ensures that a claim follows no later than `time`.
     void claim_by(Time time) noexcept { deadline_ = std::min(deadline_, time); }
-    void claim_now() noexcept { claim_by(Time{}); }
+    void claim_now() noexcept {
+        was_polled_ = true;
+        claim_by(Time{});
+    }
 
     // Read before a claim and passed to claim_was_short(), so that a wake-up in between is not
     // lost.
@@ -101,11 +108,13 @@ private:
     Duration interval_;
     Duration wait_ = interval_; // between polls
     Duration min_wait_ = interval_;
+    Duration max_quiet_wait_ = interval_; // how far empty polls raise `wait_`
     Duration max_wait_ = interval_;
     std::size_t max_concurrency_;
     std::size_t concurrency_ = 1;
     State state_ = State::active;
     std::optional<Duration> seen_wait_; // the longest of any job since it was last idle
+    bool was_polled_ = false;           // since it was last idle
     bool expects_skew_ = false;
     Time next_poll_{};
     Time deadline_ = Time::max(); // see claim_by()

@@ -27,12 +27,10 @@ void Wakeups::poll_at_pace() {
     scheduler_.pacer().poll_at_pace();
 }
 
-// Jobs are arriving, so the polls begin at the fastest pace.
-void Wakeups::pause_notifications(std::chrono::milliseconds max_wait) {
+void Wakeups::pause_notifications() {
     const std::lock_guard lock(shared_.mutex);
     are_notifications_paused_ = true;
-    scheduler_.pacer().poll_at_pace(max_wait);
-    scheduler_.pacer().found_jobs(std::nullopt);
+    scheduler_.pacer().stand_in_for_notifications();
 }
 
 void Wakeups::resume_notifications() {

@@ -31,8 +31,8 @@ public:
     [[nodiscard]] Scheduler::Load load() const;
     // Call if the database has no notifications, or they do not arrive.
     void poll_at_pace();
-    // Between these two calls, polls stand in for notifications, and are at most `max_wait` apart.
-    void pause_notifications(std::chrono::milliseconds max_wait);
+    // Between these two calls, polls stand in for notifications.
+    void pause_notifications();
     void resume_notifications();
 
     struct Poll : PollPacer::Poll {

@@ -211,7 +211,7 @@ void Consumer::wake_threads(Time now) noexcept {
     if (outlet_) outlet_->signal(now);
     changed_.notify_all();
     if (!scheduler_.stopping())
-        workers_.dispatch(scheduler_.next_action_time(now), now, scheduler_.occupied_workers());
+        workers_.dispatch(scheduler_.next_action_time(now), now, scheduler_.busy_workers());
 }
 
 void Consumer::unlock_and_release(Lock& lock) noexcept {

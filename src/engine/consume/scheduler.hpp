@@ -196,11 +196,7 @@ public:
         return config_.pulled ? jobs_.started_count() : busy_workers_;
     }
     [[nodiscard]] std::size_t startable_tasks() const noexcept;
-    // The number of workers running jobs. With a backlog and no prefetching, workers that are
-    // claiming (or connecting to do so) count too, so that more workers start without waiting.
-    [[nodiscard]] std::size_t occupied_workers() const noexcept {
-        return busy_workers_ + (pacer_.has_backlog() && !prefetches() ? claims_ : 0);
-    }
+    [[nodiscard]] std::size_t busy_workers() const noexcept { return busy_workers_; }
     [[nodiscard]] std::size_t pending_claims() const noexcept { return claims_ + chained_claims_; }
     // No job is in flight and no handler is running.
     [[nodiscard]] bool has_no_work() const noexcept {

@@ -39,12 +39,14 @@ nav:
       - Where to start: docs/README.md
       - From the shell: docs/tutorials/shell.md
       - From Python: docs/tutorials/python.md
-      - From C++: examples/order_service/README.md
+      - From C++: docs/tutorials/cpp.md
+      - A C++ service: examples/order_service/README.md
       - docs/tutorials/deployment.md
   - Guides:
       - Set up:
           - docs/guides/install.md
           - docs/guides/existing-tables.md
+          - docs/guides/embedding.md
       - Enqueue jobs:
           - docs/guides/publishing.md
           - docs/guides/other-languages.md
@@ -56,6 +58,7 @@ nav:
       - Handle jobs:
           - docs/guides/outcomes.md
           - docs/guides/kinds.md
+          - docs/guides/payloads.md
           - docs/guides/handlers.md
           - docs/guides/transactions.md
           - docs/guides/leases.md

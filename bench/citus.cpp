@@ -3,6 +3,7 @@
 #include "harness/results.hpp"
 #include "support/postgres_database.hpp"
 
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 
 #include <fmt/format.h>

@@ -30,7 +30,7 @@ namespace {
 class Settled final : public rowq::Observer {
 public:
     void on(const rowq::Event& event) noexcept override {
-        if (event.kind != rowq::Event::Kind::settled) return;
+        if (event.type != rowq::Event::Type::settled) return;
         at = Clock::now();
         rows.fetch_add(1);
         rows.notify_all();

@@ -1,6 +1,6 @@
 #include "admin_json.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -96,9 +96,7 @@ std::string value_text(const Value& value) {
     return hex;
 }
 
-json AdminJson::id(const Id& id) const {
-    return column(std::visit([](const auto& key) { return Value(key); }, id));
-}
+json AdminJson::id(const Id& id) const { return column(id.to_value()); }
 
 json AdminJson::column(const Value& value) const {
     if (std::holds_alternative<Null>(value)) return nullptr;

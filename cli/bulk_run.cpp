@@ -4,7 +4,7 @@
 #include "output.hpp"
 #include "progress_line.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -4,7 +4,7 @@
 #include "global_options.hpp"
 
 #include <rowq/config.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

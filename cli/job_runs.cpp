@@ -5,7 +5,7 @@
 #include "output.hpp"
 
 #include <rowq/error.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

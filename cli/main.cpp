@@ -5,7 +5,7 @@
 #include "pid1.hpp"
 
 #include <rowq/error.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fcntl.h>
 #include <fmt/format.h>

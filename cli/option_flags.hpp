@@ -1,7 +1,7 @@
 // Offers the options that the library declares as flags.
 #pragma once
 
-#include <rowq/options.hpp>
+#include <rowq/internal/options.hpp>
 
 #include <CLI/CLI.hpp>
 

@@ -1,7 +1,7 @@
 // Prints lines, JSON and tables.
 #include "output.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -1,7 +1,7 @@
 // The JSON form of a preview, for `rowq adopt` and `rowq work --dry-run`.
 #pragma once
 
-#include <rowq/adopt.hpp>
+#include <rowq/internal/adopt.hpp>
 
 #include <nlohmann/json.hpp>
 

@@ -4,7 +4,7 @@
 #include "output.hpp"
 #include "parsing.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -30,8 +30,7 @@ JobStatus exit_status_of(ResultState state) {
 std::string result_as_json(const JobResult& result) {
     const auto id = to_string(result.id);
     auto text = fmt::format(
-        R"({{"id":{},"state":"{}")",
-        std::holds_alternative<std::string>(result.id) ? quote_json(id) : id,
+        R"({{"id":{},"state":"{}")", result.id.is_integer() ? id : quote_json(id),
         to_string(result.state));
     if (result.value) text += ',' + bytes_json_member("value", *result.value);
     if (!result.error.empty()) text += R"(,"error":)" + quote_json(result.error);

@@ -4,10 +4,11 @@
 #include "connection_options.hpp"
 
 #include <rowq/broker.hpp>
-#include <rowq/database.hpp>
 #include <rowq/error.hpp>
+#include <rowq/internal/database.hpp>
+#include <rowq/internal/table_setup.hpp>
+#include <rowq/internal/text.hpp>
 #include <rowq/standard_table.hpp>
-#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

@@ -3,7 +3,7 @@
 
 pkg_check_modules(libpqxx QUIET IMPORTED_TARGET libpqxx)
 find_package(SQLiteCpp QUIET)
-find_package(Boost QUIET CONFIG)   # SOCI's headers include it
+find_package(Boost QUIET CONFIG)   # for Boost.Asio, and because SOCI's headers include it
 find_path(SOCI_INCLUDE soci/soci.h)
 find_library(SOCI_CORE soci_core)
 
@@ -23,6 +23,13 @@ if(ASIO_INCLUDE)
         "$<$<CXX_COMPILER_ID:Clang>:ASIO_HAS_CO_AWAIT;ASIO_HAS_STD_COROUTINE>")
     # Clang 14 cannot generate code for coroutines with this UBSan check.
     target_compile_options(rowq_bridge_asio INTERFACE
+        $<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=function>)
+endif()
+if(Boost_FOUND)
+    rowq_bridge(boost_asio Boost::headers)
+    target_compile_definitions(rowq_bridge_boost_asio INTERFACE
+        "$<$<CXX_COMPILER_ID:Clang>:BOOST_ASIO_HAS_CO_AWAIT;BOOST_ASIO_HAS_STD_COROUTINE>")
+    target_compile_options(rowq_bridge_boost_asio INTERFACE
         $<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=function>)
 endif()
 if(ROWQ_POSTGRES AND libpqxx_FOUND)

@@ -6,10 +6,10 @@ endif()
 
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/include/rowq/*.hpp)
 
-# Every check is compiled with the header that users include, because a mistake that one header refuses
-# may compile with all of them. Parsing it is most of the cost of a check, so it is precompiled.
+# Every check is compiled with the headers that users include, because a mistake that one header refuses
+# may compile with all of them. Parsing them is most of the cost of a check, so they are precompiled.
 set(prelude ${PROJECT_BINARY_DIR}/compile_fail/prelude.hpp)
-file(CONFIGURE OUTPUT ${prelude} CONTENT "#include <rowq/rowq.hpp>\n")
+file(CONFIGURE OUTPUT ${prelude} CONTENT "#include <rowq/json.hpp>\n#include <rowq/rowq.hpp>\n")
 add_custom_command(OUTPUT ${prelude}.gch DEPENDS ${prelude} ${headers} ${CMAKE_CXX_COMPILER}
     COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -I${PROJECT_SOURCE_DIR}/include
         -x c++-header ${prelude} -o ${prelude}.gch)
@@ -30,6 +30,7 @@ endforeach()
 
 list(FILTER headers EXCLUDE REGEX "/native/")   # each needs its client library; the tests use them all
 list(FILTER headers EXCLUDE REGEX "/opentelemetry\\.hpp$")   # see `tools/stages test-opentelemetry`
+list(FILTER headers EXCLUDE REGEX "/protobuf\\.hpp$")   # see `tools/stages test-installed`
 set(units "")
 foreach(header ${headers})
     cmake_path(RELATIVE_PATH header BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/include OUTPUT_VARIABLE name)
@@ -42,5 +43,6 @@ if(units)
     add_library(rowq_headers OBJECT EXCLUDE_FROM_ALL ${units})
     set_target_properties(rowq_headers PROPERTIES UNITY_BUILD OFF)
     rowq_library(rowq_headers)
-    target_link_libraries(rowq_headers PRIVATE rowq::rowq $<TARGET_NAME_IF_EXISTS:rowq_bridge_asio>)
+    target_link_libraries(rowq_headers PRIVATE rowq::rowq $<TARGET_NAME_IF_EXISTS:rowq_bridge_asio>
+        $<TARGET_NAME_IF_EXISTS:rowq_bridge_boost_asio>)
 endif()

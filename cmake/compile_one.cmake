@@ -7,6 +7,8 @@ cmake_path(GET SOURCE FILENAME name)
 set(flags -std=c++20 -include ${PRELUDE})
 if(name STREQUAL "cxx17.cpp")
     set(flags -std=c++17)
+elseif(name MATCHES "without_json_header")
+    set(flags -std=c++20)
 endif()
 execute_process(COMMAND ${COMPILER} ${flags} -fsyntax-only -I${INCLUDE} ${SOURCE}
     RESULT_VARIABLE status OUTPUT_VARIABLE output ERROR_VARIABLE output)

@@ -95,7 +95,7 @@ if(ROWQ_TEST_FILES)
 endif()
 
 # The contract tests that exercise threads, object lifetimes and the drivers' buffers the most.
-set(core_tests admission advisory batches deferred failover file_locks handler_options lease_takeover leases
+set(core_tests admission advisory batches deferred failover file_locks handler_options job_types lease_takeover leases
     limits metrics mysql_parameters operating partition_keys postgres_driver row_lock receiver relay schedules
     shutdown sqlite_writer steps stopping transactions wake_ups worker_pools workflow)
 list(TRANSFORM core_tests REPLACE ".+" "${PROJECT_SOURCE_DIR}/tests/contract/\\0_test.cpp")

@@ -1,8 +1,8 @@
 // Publishes to Kafka. librdkafka connects, retries and finds partition leaders on its own threads.
 #include "address.hpp"
 
-#include <rowq/certificates.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/certificates.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <librdkafka/rdkafka.h>

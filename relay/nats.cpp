@@ -2,8 +2,8 @@
 #include "address.hpp"
 #include "foundation/platform/threads.hpp"
 
-#include <rowq/certificates.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/certificates.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nats/nats.h>

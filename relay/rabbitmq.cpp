@@ -1,7 +1,7 @@
 // Publishes to RabbitMQ over AMQP 0-9-1, with publisher confirms.
 #include "address.hpp"
 
-#include <rowq/certificates.hpp>
+#include <rowq/internal/certificates.hpp>
 
 #include <fmt/format.h>
 #include <openssl/err.h>

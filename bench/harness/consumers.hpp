@@ -34,7 +34,7 @@ struct Consumer {
 class ErrorCounter final : public Observer {
 public:
     void on(const Event& event) noexcept override {
-        if (event.kind == Event::Kind::error && ++count_ <= max_printed)
+        if (event.type == Event::Type::error && ++count_ <= max_printed)
             std::cerr << "broker error: " << event.error->what() << '\n';
     }
     void require_none() const {

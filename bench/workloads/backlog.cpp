@@ -102,7 +102,7 @@ double consume_backlog(const WorkloadCase& run, const Backlog& backlog, TestData
     const auto handler = [&](const std::string&, const Delivery& delivery) {
         if (!watch.handle()) broker.request_stop();
         if (backlog.fail_every > 0 && delivery.attempt() == 1 &&
-            std::get<std::int64_t>(delivery.id()) % backlog.fail_every == 0)
+            delivery.id().integer() % backlog.fail_every == 0)
             throw std::runtime_error("the mail server is unavailable");
     };
     auto subscription = backlog.has_status

@@ -65,7 +65,7 @@ double monitored_rate(const WorkloadCase& run, Monitoring monitoring) {
     Stopwatch watch({.jobs = jobs, .duration = run.options.duration});
     const auto handler = [&](const std::string&, const Delivery& delivery) {
         if (!watch.handle()) broker.request_stop();
-        if (delivery.attempt() == 1 && std::get<std::int64_t>(delivery.id()) % 100 == 0)
+        if (delivery.attempt() == 1 && delivery.id().integer() % 100 == 0)
             throw std::runtime_error("the mail server is unavailable");
     };
     broker.subscribe(table, "default", handler).workers(8);

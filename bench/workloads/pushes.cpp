@@ -32,7 +32,7 @@ double push_rate(const WorkloadCase& run, PushBy method, int threads, int batch)
     std::atomic<long long> keys = 0;
     const auto push = [&] {
         const std::vector<std::string> plain(static_cast<std::size_t>(batch), "work");
-        std::vector<UniqueJob<std::string>> keyed(plain.size(), {"", "work"});
+        std::vector<NewJob<std::string>> keyed(plain.size(), {"work"});
         const auto own = method == PushBy::insert ? connect_through(*database, url) : nullptr;
         do {
             if (own) {
@@ -40,8 +40,8 @@ double push_rate(const WorkloadCase& run, PushBy method, int threads, int batch)
             } else if (method == PushBy::publisher) {
                 publisher.push_many(plain);
             } else {
-                for (auto& job : keyed) job.key = fmt::format("key-{}", keys++);
-                publisher.push_many_unique(keyed);
+                for (auto& job : keyed) job.options.unique_key = fmt::format("key-{}", keys++);
+                publisher.push_many(keyed);
             }
         } while (watch.handle(batch));
     };

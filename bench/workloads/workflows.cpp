@@ -109,10 +109,10 @@ double group_rate(const WorkloadCase& run, long long members) {
     const auto database = make_database(run.server);
     std::optional<WorkflowBench> bench(std::in_place, url_of(*database), run.strategy);
     const auto table = bench->table;
-    const auto first = bench->publisher.push("time", {.job_group = "all"});
+    const auto first = bench->publisher.push("time", {.job_group = "all"}).id;
     bench->fill(members - 1, {.job_group = "all"});
     const auto callback =
-        bench->publisher.push("time", {.keep_result = 1h, .after_job_group = "all"});
+        bench->publisher.push("time", {.keep_result = 1h, .after_job_group = "all"}).id;
     bench->client.close_job_group("all");
     analyze_with_promises(*database);
     bench.reset(); // no thread or connection may exist across fork()
@@ -160,9 +160,10 @@ ChainTimes chain_times(const WorkloadCase& run) {
         std::this_thread::sleep_for(5ms);   // lets the queue become idle
     }
     bench.client.open_job_group("start"); // holds the chain until all of it is pushed
-    auto parent = bench.publisher.push("0", {.keep_result = 1h, .after_job_group = "start"});
+    auto parent = bench.publisher.push("0", {.keep_result = 1h, .after_job_group = "start"}).id;
     for (std::size_t job = 1; job < length; ++job)
-        parent = bench.publisher.push(std::to_string(job), {.keep_result = 1h, .after = {parent}});
+        parent =
+            bench.publisher.push(std::to_string(job), {.keep_result = 1h, .after = {parent}}).id;
     bench.client.close_job_group("start");
     const Seconds chain = start_of(length - 1) - start_of(0);
     bench.errors->require_none();

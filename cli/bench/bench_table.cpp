@@ -2,9 +2,10 @@
 
 #include "bench/bench_table.hpp"
 
-#include <rowq/database.hpp>
+#include <rowq/internal/database.hpp>
+#include <rowq/internal/table_setup.hpp>
+#include <rowq/internal/text.hpp>
 #include <rowq/standard_table.hpp>
-#include <rowq/text.hpp>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>

@@ -3,7 +3,7 @@
 
 #include <rowq/any_table.hpp>
 #include <rowq/broker.hpp>
-#include <rowq/claim_strategy.hpp>
+#include <rowq/table_options.hpp>
 
 #include <memory>
 #include <string>

@@ -103,7 +103,7 @@ void Measurement::push_backlog() {
     do {
         throw_if_interrupted();
         const auto count = std::min(batch.size(), settings_.jobs - pushed);
-        pushed += publisher.push_many(std::span(batch).first(count)).size();
+        pushed += publisher.push_many(std::span(batch).first(count)).ids.size();
         progress_.count(pushed);
     } while (pushed < settings_.jobs && SteadyClock::now() - start < settings_.duration);
     result_.push = {pushed, per_second(pushed, SteadyClock::now() - start)};

@@ -2,7 +2,7 @@
 
 #include "output.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <unistd.h>

@@ -2,8 +2,8 @@
 #include "commands/commands.hpp"
 #include "preview_json.hpp"
 
-#include <rowq/adopt.hpp>
 #include <rowq/broker.hpp>
+#include <rowq/internal/adopt.hpp>
 
 #include <nlohmann/json.hpp>
 

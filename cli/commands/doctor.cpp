@@ -3,10 +3,10 @@
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
 
-#include <rowq/database.hpp>
 #include <rowq/error.hpp>
+#include <rowq/internal/database.hpp>
+#include <rowq/internal/text.hpp>
 #include <rowq/table.hpp>
-#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -5,7 +5,7 @@
 #include "commands/commands.hpp"
 #include "job_selection.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

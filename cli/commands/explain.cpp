@@ -3,7 +3,7 @@
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -7,7 +7,7 @@
 #include "job_selection.hpp"
 #include "progress_line.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -1,6 +1,8 @@
 // rowq init: creates and registers the standard table, or prints the SQL that does.
 #include "commands/setup_options.hpp"
 
+#include <rowq/internal/table_setup.hpp>
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -26,6 +28,9 @@ StandardTableOptions init_options(const GlobalOptions& globals, const InitComman
     options.done_jobs = with("done-jobs");
     options.key_index = with("key-index");
     options.distributed = with("distributed");
+    options.binary_payload = with("binary-payload");
+    options.upgrade = true;
+    options.lock_timeout = command.ddl.lock_timeout;
     options.allow_replication = command.ddl.allow_replication;
     if (options.distributed && options.claim != ClaimStrategy::lease)
         throw UsageError(
@@ -60,7 +65,7 @@ void run(const GlobalOptions& globals, const InitCommand& command) {
         for (const auto* part : {&sql.control_tables, &sql.table, &sql.registration})
             print_ddl(globals, *part);
     } else {
-        init_standard_table(broker, options, command.ddl.lock_timeout);
+        create_standard_table(broker, options);
         report_init(globals);
     }
     flush_output();
@@ -78,13 +83,15 @@ void add_init(CLI::App& app, const GlobalOptions& globals) {
     init->add_option(
             "--with", command->features,
             "Optional features, separated by commas.\n"
+            "binary-payload: store any bytes as payloads, not only text.\n"
             "done-jobs: keep finished jobs until they are purged.\n"
             "key-index: speeds up fairness and limits per key; can be added later.\n"
             "trigger: on PostgreSQL, wake workers when any program inserts a job.\n"
             "distributed: on Citus, spread each queue over the data nodes")
         ->delimiter(',')
         ->allow_extra_args(false)
-        ->check(CLI::IsMember({"done-jobs", "key-index", "trigger", "distributed"}));
+        ->check(
+            CLI::IsMember({"binary-payload", "done-jobs", "key-index", "trigger", "distributed"}));
     command->ddl.add_to(*init);
     init->callback([&globals, command] { run(globals, *command); });
 }

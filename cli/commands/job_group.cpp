@@ -6,7 +6,7 @@
 #include "job_selection.hpp"
 #include "result_output.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 #include <rowq/workflow.hpp>
 
 #include <fmt/format.h>

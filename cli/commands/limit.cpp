@@ -4,7 +4,7 @@
 #include "limit_text.hpp"
 #include "parsing.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -6,7 +6,7 @@
 #include "job_selection.hpp"
 #include "progress_line.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <nlohmann/json.hpp>
 

@@ -6,9 +6,10 @@
 #include "line_spool.hpp"
 
 #include <rowq/broker.hpp>
-#include <rowq/database.hpp>
-#include <rowq/text.hpp>
-#include <rowq/text_publisher.hpp>
+#include <rowq/internal/database.hpp>
+#include <rowq/internal/text.hpp>
+#include <rowq/internal/text_publisher.hpp>
+#include <rowq/json.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -81,35 +82,29 @@ LineSpool spool_standard_input(const PushCommand& command) {
 
 std::string id_line(const GlobalOptions& globals, const Id& id) {
     if (!globals.json) return to_string(id) + '\n';
-    const auto object = std::visit([](const auto& key) { return nlohmann::json{{"id", key}}; }, id);
+    const auto object = nlohmann::json{{"id", id}};
     return object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
 }
 
 std::string result_line(const GlobalOptions& globals, const PushResult& result) {
     const auto outcome = to_string(result.outcome);
     if (!globals.json) return fmt::format("{} {}\n", to_string(result.id), outcome);
-    auto object = std::visit(
-        [](const auto& key) {
-            return nlohmann::json{{"id", key}};
-        },
-        result.id);
-    object["outcome"] = outcome;
+    const nlohmann::json object{{"id", result.id}, {"outcome", outcome}};
     return object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
 }
 
-// Empty unless the push is unique. Its `push` member is left for the caller to set.
-std::optional<UniqueOptions> unique_options(const PushCommand& command) {
+// Returns whether the push is unique.
+bool set_unique_options(const PushCommand& command, PushOptions& options) {
     if (!command.unique && !command.unique_lines) {
-        if (command.on_conflict.empty() && command.unique_window.empty()) return std::nullopt;
+        if (command.on_conflict.empty() && command.unique_window.empty()) return false;
         throw UsageError(
             "--on-conflict and --unique-window need --unique-key KEY or --unique-lines");
     }
-    UniqueOptions options;
     if (command.on_conflict == "replace") options.on_conflict = OnConflict::replace;
     if (command.on_conflict == "follow") options.on_conflict = OnConflict::follow;
     if (!command.unique_window.empty())
-        options.window = parse_duration("--unique-window", command.unique_window);
-    return options;
+        options.unique_window = parse_duration("--unique-window", command.unique_window);
+    return true;
 }
 
 std::vector<std::string> keys_of_lines(LineSpool& lines) {
@@ -227,7 +222,7 @@ int print_pushed_results(
 
 void run(const GlobalOptions& globals, const PushCommand& command) {
     auto options = push_options(command);
-    auto unique = unique_options(command);
+    const bool unique = set_unique_options(command, options);
     const auto route = resolve_route(globals, command.route, command.queue);
     const AnyTable& table = route.table;
     const bool is_row = !table.has(Role::payload);
@@ -255,8 +250,9 @@ void run(const GlobalOptions& globals, const PushCommand& command) {
     const bool prints = !waits && (globals.json || !globals.quiet);
     blame_arguments([&] {
         if (unique) {
-            unique->push = options;
-            for (const auto& result : publisher.push_unique(keys, job, *unique)) {
+            const auto results = publisher.push_unique(keys, job, options);
+            for (std::size_t row = 0; row < count; ++row) {
+                const auto result = results.at(row);
                 if (waits) awaited.push_back(result.id);
                 if (prints) output.append(result_line(globals, result));
             }

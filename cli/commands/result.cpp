@@ -5,7 +5,7 @@
 #include "job_selection.hpp"
 
 #include <rowq/broker.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

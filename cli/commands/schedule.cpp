@@ -4,8 +4,8 @@
 #include "assignment.hpp"
 #include "commands/commands.hpp"
 
+#include <rowq/internal/text.hpp>
 #include <rowq/schedule.hpp>
-#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

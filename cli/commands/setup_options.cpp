@@ -1,6 +1,6 @@
 #include "commands/setup_options.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -74,7 +74,7 @@ void DdlOptions::add_lock_timeout(CLI::App& command) {
 Broker DdlOptions::open(const GlobalOptions& globals) const {
     struct Warnings final : Observer {
         void on(const Event& event) noexcept override {
-            if (event.kind == Event::Kind::warning)
+            if (event.type == Event::Type::warning)
                 print_error(
                     fmt::format("rowq: warning: {}\n", on_one_line(std::string(event.text))));
         }

@@ -5,7 +5,7 @@
 
 #include <rowq/broker.hpp>
 #include <rowq/control.hpp>
-#include <rowq/database.hpp>
+#include <rowq/internal/database.hpp>
 #include <rowq/standard_table.hpp>
 
 namespace rowq::cli {

@@ -5,7 +5,7 @@
 #include "listen_option.hpp"
 
 #include <rowq/error.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

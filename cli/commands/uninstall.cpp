@@ -2,7 +2,7 @@
 #include "commands/setup_options.hpp"
 #include "table_lookup.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -34,11 +34,11 @@ using namespace std::chrono_literals;
 std::pair<JobStatus, const char*> job_result(std::optional<Outcome> outcome) {
     if (!outcome) return {job_interrupted, "has no outcome: it was interrupted, cancelled or lost"};
     if (outcome->waits()) return {job_waiting, "is waiting"};
-    switch (outcome->kind()) {
-    case Outcome::Kind::ack: return {job_done, "is done"};
-    case Outcome::Kind::drop: return {job_dropped, "is dropped"};
-    case Outcome::Kind::snooze: return {job_snoozed, "is snoozed"};
-    case Outcome::Kind::dead_letter: return {job_dead, "is dead"};
+    switch (outcome->type()) {
+    case Outcome::Type::ack: return {job_done, "is done"};
+    case Outcome::Type::drop: return {job_dropped, "is dropped"};
+    case Outcome::Type::snooze: return {job_snoozed, "is snoozed"};
+    case Outcome::Type::dead_letter: return {job_dead, "is dead"};
     default: return {job_pending, "will be retried"};
     }
 }

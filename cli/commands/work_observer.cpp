@@ -10,12 +10,12 @@ namespace rowq::cli {
 
 namespace {
 
-bool concerns_a_delivery(Event::Kind kind) {
-    return kind == Event::Kind::started || kind == Event::Kind::settled ||
-           kind == Event::Kind::lost || kind == Event::Kind::failed ||
-           kind == Event::Kind::undecodable || kind == Event::Kind::released ||
-           kind == Event::Kind::cancelled || kind == Event::Kind::timed_out ||
-           kind == Event::Kind::stuck || kind == Event::Kind::expired;
+bool concerns_a_delivery(Event::Type kind) {
+    return kind == Event::Type::started || kind == Event::Type::settled ||
+           kind == Event::Type::lost || kind == Event::Type::failed ||
+           kind == Event::Type::undecodable || kind == Event::Type::released ||
+           kind == Event::Type::cancelled || kind == Event::Type::timed_out ||
+           kind == Event::Type::stuck || kind == Event::Type::expired;
 }
 
 } // namespace
@@ -29,24 +29,24 @@ WorkObserver::WorkObserver(Verbosity verbosity, LogFormat format, bool json)
           isatty(STDERR_FILENO) != 0) {}
 
 void WorkObserver::on(const Event& event) noexcept try {
-    if (event.kind == Event::Kind::stopping) stopping_ = true;
+    if (event.type == Event::Type::stopping) stopping_ = true;
     count(event);
-    if (json_ && concerns_a_delivery(event.kind)) print_json(event);
+    if (json_ && concerns_a_delivery(event.type)) print_json(event);
     print(event);
 } catch (...) {
     return; // a logging failure must not stop the worker
 }
 
 void WorkObserver::count(const Event& event) noexcept {
-    if (event.kind == Event::Kind::expired) ++expired_;
-    if (event.kind != Event::Kind::settled || !event.outcome) return;
-    switch (event.outcome->kind()) {
-    case Outcome::Kind::ack: ++done_; break;
-    case Outcome::Kind::drop: ++dropped_; break;
-    case Outcome::Kind::retry:
-    case Outcome::Kind::retry_after: ++retried_; break;
-    case Outcome::Kind::dead_letter: ++dead_; break;
-    case Outcome::Kind::snooze: break;
+    if (event.type == Event::Type::expired) ++expired_;
+    if (event.type != Event::Type::settled || !event.outcome) return;
+    switch (event.outcome->type()) {
+    case Outcome::Type::ack: ++done_; break;
+    case Outcome::Type::drop: ++dropped_; break;
+    case Outcome::Type::retry:
+    case Outcome::Type::retry_after: ++retried_; break;
+    case Outcome::Type::dead_letter: ++dead_; break;
+    case Outcome::Type::snooze: break;
     }
 }
 
@@ -62,9 +62,9 @@ void WorkObserver::log(const LogLine& line) const noexcept {
 }
 
 void WorkObserver::print(const Event& event) const {
-    const bool is_opened = event.kind == Event::Kind::opened;
+    const bool is_opened = event.type == Event::Type::opened;
     if (logs(is_opened ? LogLevel::debug : log_level_of(event))) log(log_line_of(event));
-    if (progress_ && event.kind == Event::Kind::settled)
+    if (progress_ && event.type == Event::Type::settled)
         print_error(fmt::format("\r{}   ", summary()));
 }
 

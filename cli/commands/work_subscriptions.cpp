@@ -7,7 +7,7 @@
 #include "table_lookup.hpp"
 
 #include <rowq/admin.hpp>
-#include <rowq/database.hpp>
+#include <rowq/internal/database.hpp>
 
 #include <fmt/format.h>
 #include <unistd.h>

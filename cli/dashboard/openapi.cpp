@@ -4,7 +4,7 @@
 #include "dashboard/assets.hpp"
 #include "parsing.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

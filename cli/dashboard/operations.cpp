@@ -6,7 +6,7 @@
 #include "job_runs.hpp"
 #include "limit_text.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <nlohmann/json.hpp>
 

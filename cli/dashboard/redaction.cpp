@@ -4,8 +4,8 @@
 #include "global_options.hpp"
 #include "parsing.hpp"
 
+#include <rowq/internal/text.hpp>
 #include <rowq/job_info.hpp>
-#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

@@ -6,6 +6,7 @@
 #include "result_output.hpp"
 
 #include <rowq/failure.hpp>
+#include <rowq/internal/step_call.hpp>
 #include <rowq/workflow.hpp>
 
 #include <fmt/format.h>

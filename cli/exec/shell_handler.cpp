@@ -5,8 +5,8 @@
 #include "result_output.hpp"
 
 #include <rowq/config.hpp>
+#include <rowq/internal/text.hpp>
 #include <rowq/schedule.hpp>
-#include <rowq/text.hpp>
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -111,8 +111,7 @@ std::string batch_line(
     const auto& headers = job.headers();
     auto line = fmt::format(
         R"({{"id":{},"attempt":{},"queue":{},"headers":{})",
-        std::holds_alternative<std::string>(job.id()) ? quote_json(id) : id, job.attempt(),
-        quote_json(job.queue()),
+        job.id().is_integer() ? id : quote_json(id), job.attempt(), quote_json(job.queue()),
         is_valid_json(headers) ? compact_json(headers) : quote_json(headers));
     if (!job.kind().empty()) line += R"(,"kind":)" + quote_json(job.kind());
     if (const auto& key = job.partition_key()) line += R"(,"partition_key":)" + quote_json(*key);
@@ -317,7 +316,7 @@ Outcome ShellHandler::outcome_of(const CommandResult& end, const OutcomeFile& fi
     if (end.terminated || end.output_failed || end.signal != 0)
         throw JobFailure(reason, std::nullopt, details());
     auto outcome = file.read();
-    if (outcome && outcome->kind() != Outcome::Kind::retry_after) return *outcome;
+    if (outcome && outcome->type() != Outcome::Type::retry_after) return *outcome;
     if (!outcome && end.exit_code == EX_OK) return ack();
     if (!outcome && end.exit_code == EX_DATAERR) outcome = dead_letter();
     throw JobFailure(reason, outcome, details());

@@ -3,7 +3,7 @@
 #include "global_options.hpp"
 #include "post/header_fields.hpp"
 
-#include <rowq/certificates.hpp>
+#include <rowq/internal/certificates.hpp>
 
 #include <curl/curl.h>
 #include <fmt/format.h>

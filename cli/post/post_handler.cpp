@@ -5,7 +5,7 @@
 #include "post/header_fields.hpp"
 #include "post/response_rules.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 #include <rowq/workflow.hpp>
 
 #include <fmt/format.h>

@@ -1,6 +1,7 @@
 // Pays an expense once it is approved. The testing kit skips the days that this would take.
 #include "support/example_db.hpp"
 
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/testing.hpp>
 #include <rowq/workflow.hpp>
@@ -34,8 +35,8 @@ int main() {
     // end: handler
 
     rowq::Publisher<std::string> expenses{broker, jobs, "expenses"};
-    const auto train = expenses.push("train", {.keep_result = 240h});
-    const auto yacht = expenses.push("yacht", {.keep_result = 240h});
+    const auto train = expenses.push("train", {.keep_result = 240h}).id;
+    const auto yacht = expenses.push("yacht", {.keep_result = 240h}).id;
     broker.wait_until_quiet(); // both wait, and hold no worker
 
     // begin: approve

@@ -1,8 +1,8 @@
 // Pushes jobs for several queues in a transaction of a database client that rowq does not know.
 #include "support/example_db.hpp"
 
-#include <rowq/client_session.hpp>
 #include <rowq/rowq.hpp>
+#include <rowq/session.hpp>
 #include <rowq/standard_table.hpp>
 
 #include <sqlite3.h>
@@ -57,9 +57,9 @@ int main() {
     Client client{db};
     client.execute("BEGIN IMMEDIATE", {});
     const std::vector<rowq::NewJob<std::string>> batch{
-        {"welcome"}, {"tips", {.delay = 24h}}, {.job = "ada", .queue = "index"}};
+        {"welcome"}, {"tips", {.delay = 24h}}, {"ada", {.queue = "index"}}};
     mail.push_many(client, batch);
-    mail.push_unique(client, "digest-ada", "digest");
+    mail.push(client, "digest", {.unique_key = "digest-ada"});
     client.execute("COMMIT", {});
     sqlite3_close(db);
     support::expect(support::sql("SELECT count(*) FROM rowq_jobs") == "4", "all jobs committed");

@@ -18,7 +18,7 @@ struct Address { // stored as JSON, like any type that nlohmann-json converts
     std::string city;
     std::string street;
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Address, city, street)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Address, city, street)
 
 struct Money { // stored by the ColumnCodec below
     std::int64_t cents = 0;
@@ -59,7 +59,7 @@ struct Trace {
     std::string request;
     int hops = 0;
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Trace, request, hops)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Trace, request, hops)
 
 int main() {
     support::sql("CREATE TABLE shipments (id INTEGER PRIMARY KEY, headers TEXT, priority INTEGER,"

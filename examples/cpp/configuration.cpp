@@ -1,6 +1,7 @@
 // Takes the connection, the workers and a kind's retry policy from a configuration file.
 #include "support/example_db.hpp"
 
+#include <rowq/config.hpp>
 #include <rowq/rowq.hpp>
 
 #include <fstream>

@@ -3,6 +3,7 @@
 
 #include <rowq/rowq.hpp>
 #include <rowq/testing.hpp>
+#include <rowq/workflow.hpp>
 
 int main() {
     std::string status; // outlives the broker's threads

@@ -1,7 +1,9 @@
 // A job that waits for two parents, and one that waits for a job group.
 #include "support/example_db.hpp"
 
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
+#include <rowq/workflow.hpp>
 
 #include <algorithm>
 
@@ -40,9 +42,9 @@ int main() {
     broker.subscribe(jobs, "mux", mux);
 
     rowq::Publisher<std::string> tracks{broker, jobs, "encode"}, films{broker, jobs, "mux"};
-    const auto audio = tracks.push("audio", {.keep_result = 1h});
-    const auto video = tracks.push("video", {.keep_result = 1h});
-    const auto film = films.push("film", {.keep_result = 1h, .after = {audio, video}});
+    const auto audio = tracks.push("audio", {.keep_result = 1h}).id;
+    const auto video = tracks.push("video", {.keep_result = 1h}).id;
+    const auto film = films.push("film", {.keep_result = 1h, .after = {audio, video}}).id;
     // end: after
 
     // begin: group
@@ -51,7 +53,7 @@ int main() {
 
     rowq::Publisher<std::string> parts{broker, jobs, "parts"}, totals{broker, jobs, "totals"};
     parts.push_many({"to be", "or not", "to be"}, {.job_group = "book"});
-    const auto total = totals.push("Hamlet", {.keep_result = 1h, .after_job_group = "book"});
+    const auto total = totals.push("Hamlet", {.keep_result = 1h, .after_job_group = "book"}).id;
     rowq::WorkflowClient{broker, jobs}.close_job_group("book");
     // end: group
 

@@ -1,7 +1,6 @@
 // Serves a table with a status column that was not designed for rowq.
 #include "support/example_db.hpp"
 
-#include <rowq/adopt.hpp>
 #include <rowq/rowq.hpp>
 
 // begin: worker
@@ -27,7 +26,6 @@ int main() {
         if (payload == "bad") throw std::runtime_error("cannot do that");
     };
     rowq::Publisher<std::string>{broker, tasks}.push_many({"good", "bad"});
-    support::expect(rowq::preview_table(broker, tasks).now.count == 2, "both jobs would run");
     // begin: worker
     broker.subscribe(tasks, handler).max_attempts(2).drain();
     broker.run();

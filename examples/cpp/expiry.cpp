@@ -1,6 +1,7 @@
 // A login code that comes too late is not sent. A test broker's clock stands in for the outage.
 #include "support/example_db.hpp"
 
+#include <rowq/admin.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/testing.hpp>
 
@@ -15,7 +16,7 @@ int main() {
 
     // begin: expire
     rowq::Publisher<std::string> messages{broker, jobs, "messages"};
-    const auto code = messages.push("your login code is 1234", {.expires = 10min});
+    const auto code = messages.push("your login code is 1234", {.expires = 10min}).id;
     messages.push("your invoice is ready", {.expires = 24h});
 
     broker.jump(2h); // the workers are down for too long

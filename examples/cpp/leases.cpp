@@ -1,6 +1,7 @@
 // Leases: rowq renews a job's lease for as long as its handler runs.
 #include "support/example_db.hpp"
 
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 
 #include <atomic>

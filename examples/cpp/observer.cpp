@@ -14,20 +14,20 @@ class Counter final : public rowq::Observer {
 public:
     void on(const rowq::Event& event) noexcept override {
         const std::lock_guard lock(mutex_);
-        ++counts_[event.kind];
-        if (event.kind == rowq::Event::Kind::failed) // the views are valid during the call only
+        ++counts_[event.type];
+        if (event.type == rowq::Event::Type::failed) // the views are valid during the call only
             std::cout << "job " << rowq::to_string(*event.job_id) << ", attempt " << event.attempt
                       << ": " << event.text << '\n';
     }
 
-    [[nodiscard]] int count(rowq::Event::Kind kind) {
+    [[nodiscard]] int count(rowq::Event::Type kind) {
         const std::lock_guard lock(mutex_);
         return counts_[kind];
     }
 
 private:
     std::mutex mutex_;
-    std::map<rowq::Event::Kind, int> counts_;
+    std::map<rowq::Event::Type, int> counts_;
 };
 
 constexpr auto jobs = rowq::table("jobs")
@@ -55,8 +55,8 @@ int main() {
     publisher.push_many({"fine", "flaky"});
     broker.run();
 
-    using Kind = rowq::Event::Kind;
-    support::expect(counter->count(Kind::started) == 3, "three handlers were started");
-    support::expect(counter->count(Kind::failed) == 1, "one threw");
-    support::expect(counter->count(Kind::settled) == 3, "retry and two acks were committed");
+    using Type = rowq::Event::Type;
+    support::expect(counter->count(Type::started) == 3, "three handlers were started");
+    support::expect(counter->count(Type::failed) == 1, "one threw");
+    support::expect(counter->count(Type::settled) == 3, "retry and two acks were committed");
 }

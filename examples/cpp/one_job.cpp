@@ -13,7 +13,7 @@ int main() {
     std::string seen;
 
     // begin: run
-    const rowq::Id yearly = publisher.push("yearly", {.delay = 24h});
+    const rowq::Id yearly = publisher.push("yearly", {.delay = 24h}).id;
 
     broker.subscribe(jobs, "reports", [&](const std::string& report) { seen += report; });
     const auto outcome = broker.run_job(yearly, rowq::WaitPolicy::nowait);

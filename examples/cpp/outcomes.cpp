@@ -1,6 +1,7 @@
 // A failing job is retried until it is dead, and runs again after a redrive.
 #include "support/example_db.hpp"
 
+#include <rowq/admin.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/testing.hpp>
 

@@ -1,6 +1,7 @@
 // Takes jobs from an event loop, without a handler.
 #include "support/example_db.hpp"
 
+#include <rowq/receiver.hpp>
 #include <rowq/rowq.hpp>
 
 #include <poll.h>

@@ -21,9 +21,9 @@ struct Loopback : rowq::relay::Sink {
     }
     // begin: inbox
     void consume(const Message& message) {
-        received.push_unique(
-            message.id, std::string(message.payload.value_or("")),
-            {.window = 7 * 24h, .push = {.partition_key = message.key}});
+        received.push(
+            std::string(message.payload.value_or("")),
+            {.unique_key = message.id, .unique_window = 7 * 24h, .partition_key = message.key});
     }
     // end: inbox
     rowq::Publisher<std::string>& received;

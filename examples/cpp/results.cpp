@@ -1,7 +1,9 @@
 // A handler sets a result, and the program that pushed the job waits for it.
 #include "support/example_db.hpp"
 
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
+#include <rowq/workflow.hpp>
 
 #include <sstream>
 
@@ -24,7 +26,7 @@ int main() {
     broker.start();
 
     rowq::Publisher<std::string> texts{broker, jobs, "texts"};
-    const auto id = texts.push("to be or not", {.keep_result = 1h});
+    const auto id = texts.push("to be or not", {.keep_result = 1h}).id;
 
     const auto result = rowq::WorkflowClient{broker, jobs}.result(id, 60s); // waits up to 60 s
     if (result.state == rowq::ResultState::done) std::cout << result.get<int>() << '\n'; // 4

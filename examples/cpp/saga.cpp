@@ -1,8 +1,10 @@
 // Reserves, charges and ships an order. If a step fails for good, undoes the earlier ones.
 #include "support/example_db.hpp"
 
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/testing.hpp>
+#include <rowq/workflow.hpp>
 
 #include <map>
 

@@ -2,6 +2,7 @@
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
+#include <rowq/workflow.hpp>
 
 #include <atomic>
 
@@ -18,7 +19,7 @@ int main() {
     broker.start();
 
     const auto id =
-        rowq::Publisher<std::string>{broker, jobs, "emails"}.push("ada", {.keep_result = 1h});
+        rowq::Publisher<std::string>{broker, jobs, "emails"}.push("ada", {.keep_result = 1h}).id;
     const auto result = rowq::WorkflowClient{broker, jobs}.result(id, 60s);
     support::expect(result.state == rowq::ResultState::done && sent == 1, "the job has run");
 }

@@ -1,6 +1,7 @@
 // Graceful shutdown: handlers are asked to stop, and unfinished jobs are released.
 #include "support/example_db.hpp"
 
+#include <rowq/admin.hpp>
 #include <rowq/rowq.hpp>
 
 #include <atomic>

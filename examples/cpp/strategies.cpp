@@ -1,6 +1,7 @@
 // One handler with all three claim strategies. The table description selects the strategy.
 #include "support/example_db.hpp"
 
+#include <rowq/control.hpp>
 #include <rowq/rowq.hpp>
 
 #include <array>

@@ -18,7 +18,7 @@ int main() {
     publisher.push("charge", {.trace = request});
 
     std::string receipt_trace;
-    const auto handle = [&](const std::string& step, const rowq::Delivery& delivery) {
+    const auto handle = [&, publisher](const std::string& step, const rowq::Delivery& delivery) {
         if (step == "charge") publisher.push("receipt", {.trace = delivery.trace()});
         if (step == "receipt") receipt_trace = delivery.trace().trace_id();
     };

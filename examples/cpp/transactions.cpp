@@ -1,6 +1,7 @@
 // Writes through rowq::Tx commit with the ack, so they take effect exactly once.
 #include "support/example_db.hpp"
 
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 
 #include <stdexcept>
@@ -11,7 +12,7 @@ struct Transfer {
     std::string to;
     long long cents = 0;
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Transfer, to, cents)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Transfer, to, cents)
 
 int main() {
     rowq::Broker broker{support::url};
@@ -21,7 +22,8 @@ int main() {
 
     // begin: handler
     rowq::Publisher<std::string> receipts{broker, jobs, "receipts"};
-    const auto pay = [&](const Transfer& transfer, const rowq::Delivery& delivery, rowq::Tx& tx) {
+    const auto pay = [receipts](
+                         const Transfer& transfer, const rowq::Delivery& delivery, rowq::Tx& tx) {
         tx.run(
             "UPDATE accounts SET cents = cents + $1 WHERE owner = $2", transfer.cents, transfer.to);
         receipts.push(tx, transfer.to); // commits with the update

@@ -11,8 +11,9 @@ int main() {
 
     // begin: duplicate
     rowq::Publisher<std::string> mail{broker, jobs, "mail"};
-    const auto first = mail.push_unique("invoice-42", "invoice 42"); // outcome: inserted
-    const auto again = mail.push_unique("invoice-42", "invoice 42"); // duplicate, with first.id
+    const auto first = mail.push("invoice 42", {.unique_key = "invoice-42"}); // outcome: inserted
+    const auto again =
+        mail.push("invoice 42", {.unique_key = "invoice-42"}); // duplicate, with first.id
     // end: duplicate
     support::expect(first.outcome == rowq::PushOutcome::inserted, "the first push inserts a job");
     support::expect(again.outcome == rowq::PushOutcome::duplicate, "the second does not");
@@ -20,9 +21,9 @@ int main() {
 
     // begin: debounce
     rowq::Publisher<std::string> index{broker, jobs, "index"};
-    const rowq::UniqueOptions debounce{
-        .on_conflict = rowq::OnConflict::replace, .push = {.delay = 10s}};
-    for (const char* text : {"H", "Hel", "Hello"}) index.push_unique("page-7", text, debounce);
+    const rowq::PushOptions debounce{
+        .unique_key = "page-7", .on_conflict = rowq::OnConflict::replace, .delay = 10s};
+    for (const char* text : {"H", "Hel", "Hello"}) index.push(text, debounce);
     // end: debounce
     support::expect(
         support::sql("SELECT group_concat(payload) FROM jobs WHERE queue = 'index'") == "Hello",
@@ -30,7 +31,8 @@ int main() {
 
     const auto push_digest = [&] {
         // begin: window
-        const auto digest = mail.push_unique("digest-ada", "digest for ada", {.window = 24h});
+        const auto digest =
+            mail.push("digest for ada", {.unique_key = "digest-ada", .unique_window = 24h});
         // end: window
         return digest.outcome;
     };

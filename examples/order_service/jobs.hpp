@@ -1,41 +1,37 @@
-// The service's jobs, and the tables that hold them.
+// The service's three kinds of jobs. Publishers and workers include this file.
 #pragma once
 
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 
 namespace shop {
 
-// Charges or refunds an order.
-struct Payment {
+// Reserves an order's item and charges its customer.
+struct FulfilOrder {
+    static constexpr rowq::JobType job_type{.kind = "fulfil-order", .max_attempts = 10};
     std::int64_t order = 0;
-    std::int64_t cents = 0;
-    bool refund = false;
+    std::string customer;
+    std::string item;
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Payment, order, cents, refund)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FulfilOrder, order, customer, item)
 
+// Emails have a queue of their own, so that a slow mail server delays no order.
 struct Email {
+    static constexpr rowq::JobType job_type{
+        .kind = "email", .queue = "emails", .timeout = std::chrono::seconds(30)};
     std::string to;
     std::string text;
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Email, to, text)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Email, to, text)
 
-struct JobTables {
-    // One queue per customer. Strict order keeps a refund from overtaking a charge that is waiting
-    // for a retry, in all processes. Other customers are not held up.
-    rowq::AnyTable payments;
-    // The queues "emails" and "reports", which need no order.
-    rowq::AnyTable jobs;
+struct SalesReport {
+    static constexpr rowq::JobType job_type{.kind = "sales-report", .priority = 10};
+    std::string recipient;
 };
-
-// Every process calls this when it starts.
-inline JobTables create_job_tables(rowq::Broker& broker) {
-    return {
-        .payments = rowq::create_standard_table(
-            broker, {.name = "payment_jobs", .order = rowq::Ordering::queue}),
-        .jobs = rowq::create_standard_table(broker)};
-}
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(SalesReport, recipient)
 
 } // namespace shop

@@ -1,70 +1,65 @@
 #include "workers.hpp"
 
-#include <chrono>
-#include <memory>
+#include <rowq/workflow.hpp>
+
 #include <string>
 
 namespace shop {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-// The new status, the email job and the ack commit together. The transaction begins with its first
-// statement, so the call to the provider holds no lock.
-void record_payment(
-    const Payment& payment, bool accepted, rowq::Tx& tx, rowq::Publisher<Email>& emails) {
-    if (payment.refund && !accepted) return; // the charge was declined
-    const std::string status = payment.refund ? "refunded" : accepted ? "paid" : "declined";
-    const auto changed = tx.run(
-        "UPDATE orders SET status = $1 WHERE id = $2 RETURNING customer", status, payment.order);
-    emails.push(
-        tx, {.to = changed.front().get<std::string>("customer"),
-             .text = "order " + std::to_string(payment.order) + " was " + status});
-}
-
-void report_sales(rowq::Tx& tx, rowq::Publisher<Email>& emails) {
-    const auto sales =
-        tx.run("SELECT count(*), coalesce(sum(cents), 0) FROM orders WHERE status = 'paid'")
-            .front();
-    emails.push(
-        tx, {.to = "sales",
-             .text = "paid orders: " + std::to_string(sales.get<std::int64_t>(0)) +
-                     ", cents: " + std::to_string(sales.get<std::int64_t>(1))});
+// A saga. Each step is stored, so after a crash the order goes on where it was. What a step writes and
+// pushes through its Tx commits with the step, and so happens exactly once.
+void fulfil(
+    const FulfilOrder& job, const rowq::Workflow& flow, const rowq::Publisher<>& publisher,
+    const Providers& providers) {
+    const auto finish = [&](const std::string& status) {
+        flow.step("finish", [&](rowq::Tx& tx) {
+            tx.run("UPDATE orders SET status = $1 WHERE id = $2", status, job.order);
+            publisher.push(tx, Email{job.customer, "your " + job.item + " is " + status});
+        });
+    };
+    const bool is_reserved = flow.step("reserve", [&](rowq::Tx& tx) {
+        return !tx.run(
+                      "UPDATE stock SET available = available - 1 WHERE item = $1 AND available > 0 RETURNING item",
+                      job.item)
+                    .empty();
+    });
+    if (!is_reserved) return finish("sold out");
+    try {
+        flow.step("charge", [&] {
+            if (!providers.charge(job)) throw rowq::StepFailed("declined", "the card was declined");
+        });
+    } catch (const rowq::StepFailed&) {
+        flow.step("release", [&](rowq::Tx& tx) {
+            tx.run("UPDATE stock SET available = available + 1 WHERE item = $1", job.item);
+        });
+        return finish("unpaid");
+    }
+    finish("paid");
 }
 
 } // namespace
 
-void add_workers(rowq::Broker& broker, const JobTables& tables, const Providers& providers) {
-    const auto emails = std::make_shared<rowq::Publisher<Email>>(broker, tables.jobs, "emails");
+rowq::Kinds order_handlers(const rowq::Publisher<>& publisher, const Providers& providers) {
+    return rowq::Kinds{
+        [publisher, providers](const FulfilOrder& job, const rowq::Delivery& delivery) {
+            fulfil(job, rowq::Workflow{delivery}, publisher, providers);
+        },
+        [publisher](const SalesReport& report, rowq::Tx& tx) {
+            const auto paid =
+                tx.run("SELECT count(*) FROM orders WHERE status = 'paid'").front().get<int>(0);
+            publisher.push(tx, Email{report.recipient, "paid orders: " + std::to_string(paid)});
+        }};
+}
 
-    // After five attempts a payment is dead. It blocks its customer until it is redriven or deleted.
-    broker
-        .subscribe(
-            tables.payments, rowq::all_queues,
-            [emails, pay = providers.pay](const Payment& payment, rowq::Tx& tx) {
-                record_payment(payment, pay(payment), tx, *emails);
-            })
-        .workers(8)
-        .backoff(2s, 1min)
-        .max_attempts(5);
-
-    broker
-        .subscribe(
-            tables.jobs, "emails", [send = providers.send](const Email& email) { send(email); })
-        .workers(4)
-        .max_attempts(10)
-        .keep_dead(24h * 30);
-
+void add_workers(
+    rowq::Broker& broker, const rowq::AnyTable& jobs, const boost::asio::any_io_executor& executor,
+    const Providers& providers) {
+    broker.subscribe(jobs, order_handlers(rowq::Publisher{broker, jobs}, providers)).workers(8);
+    broker.subscribe(jobs, rowq::on_executor(executor, providers.send_email)).max_in_flight(100);
     // However many processes declare the schedule, each run is enqueued once.
-    broker.schedule(
-        tables.jobs,
-        {.name = "sales-report", .cron = "0 6 * * *", .queue = "reports", .payload = "sales"});
-    broker
-        .subscribe(
-            tables.jobs, "reports",
-            [emails](const std::string&, rowq::Tx& tx) { report_sales(tx, *emails); })
-        .max_attempts(3);
+    broker.schedule(jobs, {.name = "sales-report", .cron = "0 6 * * *"}, SalesReport{"sales"});
 }
 
 } // namespace shop

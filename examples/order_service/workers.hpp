@@ -1,21 +1,29 @@
-// The part of the service that runs in the background.
+// The handlers of the service's jobs.
 #pragma once
 
 #include "jobs.hpp"
+
+#include <rowq/boost_asio.hpp>
 
 #include <functional>
 
 namespace shop {
 
-// The systems that the handlers call, from several threads. Both throw if they are unavailable.
+// The outside services, which tests replace.
 struct Providers {
-    // Returns false if the charge is declined, or if there is no charge to refund. A job can run
-    // twice, so the provider must recognize a repeated call by its `order` and `refund`.
-    std::function<bool(const Payment&)> pay;
-    std::function<void(const Email&)> send;
+    // Returns whether the charge was accepted. It may be called again after a crash, so the
+    // provider must recognize the order's number.
+    std::function<bool(const FulfilOrder&)> charge;
+    std::function<boost::asio::awaitable<void>(const Email&)> send_email;
 };
 
-// Adds the subscriptions and the schedule to a broker that has not started yet.
-void add_workers(rowq::Broker& broker, const JobTables& tables, const Providers& providers);
+// The handlers for the default queue.
+[[nodiscard]] rowq::Kinds order_handlers(
+    const rowq::Publisher<>& publisher, const Providers& providers);
+
+// Subscribes to both queues, and declares the daily report. `executor` runs the coroutines.
+void add_workers(
+    rowq::Broker& broker, const rowq::AnyTable& jobs, const boost::asio::any_io_executor& executor,
+    const Providers& providers);
 
 } // namespace shop

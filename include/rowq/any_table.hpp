@@ -1,12 +1,11 @@
 // Holds any table description, for programs that choose a table at run time.
 #pragma once
 
-#include <rowq/claim_strategy.hpp>
 #include <rowq/detail/access.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/detail/columns.hpp>
-#include <rowq/role.hpp>
 #include <rowq/table.hpp>
+#include <rowq/table_options.hpp>
 
 #include <any>
 #include <functional>

@@ -1,126 +1,28 @@
-// Runs Asio coroutines as handlers, so that a few threads can keep thousands of jobs in flight.
+// Coroutines of standalone Asio as handlers, and rowq's blocking calls as awaitables. For Boost.Asio,
+// include <rowq/boost_asio.hpp> instead. See docs/guides/coroutines.md.
 #pragma once
 
-#include <rowq/delivery.hpp>
-#include <rowq/detail/handler.hpp>
+#include <rowq/detail/asio_adapter.hpp>
+#include <rowq/publisher.hpp>
 #include <rowq/workflow.hpp>
 
-#include <asio/any_io_executor.hpp>
-#include <asio/awaitable.hpp>
-#include <asio/bind_cancellation_slot.hpp>
-#include <asio/cancellation_signal.hpp>
-#include <asio/co_spawn.hpp>
-#include <asio/post.hpp>
-#include <asio/strand.hpp>
-
-#include <exception>
-#include <functional>
+#include <chrono>
 #include <memory>
-#include <stdexcept>
-#include <stop_token>
+#include <string>
 #include <type_traits>
 #include <utility>
 
 namespace rowq {
+/// @cond
+inline namespace ROWQ_ASIO_NAMESPACE {
+namespace adapter = detail::ROWQ_ASIO_NAMESPACE;
+/// @endcond
 
-namespace detail {
+/// `asio::awaitable<T>`, or `boost::asio::awaitable<T>` with <rowq/boost_asio.hpp>.
+template <class T>
+using Awaitable = adapter::net::awaitable<T>;
 
-inline void fail(Delivery& delivery, const std::exception_ptr& thrown) {
-    try {
-        std::rethrow_exception(thrown);
-    } catch (const std::exception& error) {
-        delivery.fail(error);
-    } catch (...) {
-        delivery.fail(
-            std::runtime_error("the handler threw something that is not a std::exception"));
-    }
-}
-
-// g++ 12 destroys temporaries in a co_await expression twice, so await only named objects.
-inline asio::awaitable<Outcome> acked(asio::awaitable<void> running) {
-    co_await std::move(running);
-    co_return ack();
-}
-
-// Starts the handler's coroutine and owns everything it refers to except the delivery. Type-erased
-// so that the handler's type does not become part of an externally visible coroutine frame.
-using Begin = std::function<asio::awaitable<Outcome>(const Delivery&)>;
-
-// The stop callback of a coroutine. A stop token fires on any thread, but a cancellation signal is not
-// thread safe, so it is emitted on the coroutine's strand.
-struct CancelCoroutine {
-    asio::any_io_executor strand;
-    std::weak_ptr<asio::cancellation_signal> signal; // expires when the coroutine has ended
-
-    void operator()() const {
-        asio::post(strand, [weak = signal] {
-            if (const auto alive = weak.lock()) alive->emit(asio::cancellation_type::terminal);
-        });
-    }
-};
-
-// Runs the handler and settles the job. If this coroutine is destroyed early, for example with its
-// io_context, the job is released.
-inline asio::awaitable<void> run_coroutine(Begin begin, Delivery delivery, CancelCoroutine cancel) {
-    std::exception_ptr thrown;
-    Outcome outcome = ack();
-    try {
-        // Registered only now, because Asio would not start a coroutine that is already cancelled.
-        const std::stop_callback<CancelCoroutine> on_abort(
-            Access::state(delivery).abort_token(), std::move(cancel));
-        auto running = begin(delivery);
-        outcome = co_await std::move(running);
-    } catch (const Suspended&) {
-        outcome = snooze(std::chrono::seconds(0)); // the job waits, whatever its outcome
-    } catch (...) {
-        thrown = std::current_exception();
-    }
-    if (thrown)
-        fail(delivery, thrown);
-    else
-        delivery.settle_async(outcome);
-}
-
-inline void spawn_coroutine(const asio::any_io_executor& executor, Begin begin, Delivery delivery) {
-    const asio::any_io_executor strand = asio::make_strand(executor);
-    const auto signal = std::make_shared<asio::cancellation_signal>();
-    // The completion handler owns the signal, which must last as long as the coroutine.
-    asio::co_spawn(
-        strand, run_coroutine(std::move(begin), std::move(delivery), {strand, signal}),
-        asio::bind_cancellation_slot(signal->slot(), [signal](const std::exception_ptr&) {}));
-}
-
-template <class F, class Job>
-[[nodiscard]] asio::awaitable<Outcome> begin_coroutine(
-    F& handler, Job& job, const Delivery& delivery) {
-    using Result = typename Signature<F>::result;
-    constexpr bool acks = std::is_same_v<Result, asio::awaitable<void>>;
-    constexpr bool known = acks || std::is_same_v<Result, asio::awaitable<Outcome>>;
-    constexpr bool reads_delivery = takes_after_job<F, const Delivery&>;
-    constexpr bool arguments_fit = reads_delivery || takes_after_job<F>;
-    static_assert(arguments_fit, "a coroutine handler must take (T) or (T, const rowq::Delivery&)");
-    static_assert(
-        !arguments_fit || known,
-        "a coroutine handler must return asio::awaitable<void> or asio::awaitable<rowq::Outcome>; to keep a result, take a const rowq::Delivery& and call delivery.set_result(value)");
-    if constexpr (arguments_fit && known) {
-        const auto call = [&] {
-            if constexpr (reads_delivery)
-                return handler(job, delivery);
-            else
-                return handler(job);
-        };
-        if constexpr (acks)
-            return acked(call());
-        else
-            return call();
-    } else {
-        return {}; // a static_assert has rejected the handler
-    }
-}
-
-} // namespace detail
-
-/// Adapts a coroutine for Broker::subscribe(). Requires standalone Asio.
+/// Adapts a coroutine for Broker::subscribe() or Kinds::add().
 ///
 /// The job is settled when the coroutine finishes, or released if it is destroyed first. Exceptions
 /// go to Subscription::on_failure(). Use the lease strategy, in which a running job holds no
@@ -136,17 +38,106 @@ template <class F, class Job>
 /// @param handler Takes (T) or (T, const Delivery&), with T by value or const reference. Both
 ///   arguments live until the coroutine finishes. Returns asio::awaitable<Outcome>, or
 ///   asio::awaitable<void> to ack. A job's result is given to Delivery::set_result().
-template <class F>
-[[nodiscard]] auto on_executor(asio::any_io_executor executor, F handler) {
+template <class Executor, class F>
+[[nodiscard]] auto on_executor(const Executor& executor, F handler) {
     using Job = detail::JobTypeOf<F>;
-    return [executor = std::move(executor),
-            handler = std::make_shared<F>(std::move(handler))](Job job, Delivery delivery) {
-        auto begin = [handler,
-                      kept = std::make_shared<Job>(std::move(job))](const Delivery& owned) {
-            return detail::begin_coroutine(*handler, *kept, owned);
+    constexpr bool fits = std::is_convertible_v<const Executor&, adapter::net::any_io_executor>;
+    static_assert(
+        fits,
+        "pass an executor, such as context.get_executor(); for one of Boost.Asio include <rowq/boost_asio.hpp>, and for one of standalone Asio <rowq/asio.hpp>");
+    if constexpr (fits) {
+        return [used = adapter::net::any_io_executor(executor),
+                shared = std::make_shared<F>(std::move(handler))](Job job, Delivery delivery) {
+            auto begin = [shared,
+                          kept = std::make_shared<Job>(std::move(job))](const Delivery& owned) {
+                return adapter::begin_coroutine(*shared, *kept, owned);
+            };
+            adapter::spawn_coroutine(used, std::move(begin), std::move(delivery));
         };
-        detail::spawn_coroutine(executor, std::move(begin), std::move(delivery));
-    };
+    } else {
+        return [](const std::string&) {}; // prevents further errors
+    }
 }
 
+/// Calls a blocking function on another thread, and resumes the coroutine with its result or its exception.
+///
+/// Use it for any call of rowq that has no function of its own below, and for a whole transaction of your own:
+/// `co_await async_call([&] { return flow.wait_for_signal("approved"); })`.
+///
+/// An `io_context` gets up to 32 threads for these calls, which block signals and exit when idle. Further calls wait
+/// for a thread, so one call must not wait for another. A cancellation drops a call that has not begun, and throws
+/// `operation_aborted`. One that has begun runs to its end and reports its real result. The destructor of
+/// the `io_context` waits for it.
+///
+/// @param function Takes no arguments. It may refer to the variables of the suspended coroutine.
+template <class F>
+[[nodiscard]] auto async_call(F&& function) {
+    static_assert(
+        !adapter::ReturnsAwaitable<F>, "the function is a coroutine: co_await it directly");
+    adapter::refuse_temporaries<F>();
+    return adapter::await_call<std::decay_t<std::invoke_result_t<F&>>>(
+        [own = adapter::shared_function(std::forward<F>(function))] { return (*own)(); });
+}
+
+/// Publisher::push() through async_call(). Copies its arguments. If it throws `operation_aborted`, nothing was written.
+template <class T, class C, class Job = T, class Options = PushOptions>
+[[nodiscard]] Awaitable<PushResult> async_push(
+    const Publisher<T, C>& publisher, Job&& job, Options&& options) {
+    adapter::refuse_temporaries<Job, Options>();
+    const auto push = [publisher, own = T(std::forward<Job>(job)),
+                       how = PushOptions(std::forward<Options>(options))] {
+        return publisher.push(own, how);
+    };
+    return async_call(push);
+}
+/// Like the above, with the default options.
+template <class T, class C, class Job = T>
+[[nodiscard]] Awaitable<PushResult> async_push(const Publisher<T, C>& publisher, Job&& job) {
+    const PushOptions defaults;
+    return async_push(publisher, std::forward<Job>(job), defaults);
+}
+
+/// Like WorkflowClient::result(). The wait holds no thread, and a cancellation ends it with `operation_aborted`.
+[[nodiscard]] inline Awaitable<JobResult> async_result(
+    const WorkflowClient& client, const Id& job, std::chrono::milliseconds timeout) {
+    return adapter::await_result(client, job, timeout);
+}
+
+/// Like Workflow::step(), for a coroutine handler.
+///
+/// @param function A coroutine without parameters, which runs on the handler's strand. If it returns, its value is
+///   stored despite a cancellation. Any other function is as for Workflow::step(), may take a `Tx&`, and runs
+///   through async_call().
+template <class F, class Options = StepOptions>
+[[nodiscard]] auto async_step(
+    const Workflow& flow, std::string_view name, F&& function, Options&& options) {
+    adapter::refuse_temporaries<F, Options>();
+    const auto own = adapter::shared_function(std::forward<F>(function));
+    if constexpr (adapter::ReturnsAwaitable<F>) {
+        using Value = typename adapter::Awaited<std::invoke_result_t<F&>>::type;
+        return adapter::await_step<Value>(
+            flow, std::string(name), options, [own] { return (*own)(); });
+    } else {
+        const auto step = [flow, named = std::string(name), own, how = StepOptions(options)] {
+            return flow.step(named, *own, how);
+        };
+        return async_call(step);
+    }
+}
+/// Like the above, with the default options.
+template <class F>
+[[nodiscard]] auto async_step(const Workflow& flow, std::string_view name, F&& function) {
+    const StepOptions defaults;
+    return async_step(flow, name, std::forward<F>(function), defaults);
+}
+
+/// Broker::stop() through async_call(), so that the broker's coroutines can finish meanwhile. Do not await it in one
+/// of them, which would wait for itself; call Broker::request_stop() there.
+[[nodiscard]] inline Awaitable<void> async_stop(Broker& broker) {
+    return async_call([&broker] { broker.stop(); });
+}
+
+/// @cond
+} // namespace ROWQ_ASIO_NAMESPACE
+/// @endcond
 } // namespace rowq

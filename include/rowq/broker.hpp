@@ -193,6 +193,8 @@ class Notifier;
 [[nodiscard]] std::weak_ptr<notify::Notifier> notifier_of(Broker& broker);
 [[nodiscard]] std::weak_ptr<Observer> observer_of(Broker& broker);
 [[nodiscard]] const std::vector<std::shared_ptr<Middleware>>& middleware_of(Broker& broker);
+// Returns a function like Broker::health() that may outlive the broker.
+[[nodiscard]] ROWQ_API std::function<Health()> health_reader(const Broker& broker);
 // Calls Broker::wake() on every broker in this process.
 void wake_process(std::string_view table, std::string_view queue);
 } // namespace detail
@@ -201,11 +203,12 @@ void wake_process(std::string_view table, std::string_view queue);
 ///
 /// A broker and its publishers belong to the process that created them. In a forked child,
 /// starting, subscribing and pushing throw `closed`, stop() and wake() do nothing, and destruction
-/// is safe; create new ones there. See docs/guides/publishing.md.
+/// is safe; create new ones there. See docs/guides/embedding.md.
 ///
 /// @par Lifetime
+/// The broker is an owner, and cannot be copied. What you create from it is a handle, which may outlive it.
 /// A broker may be a static or global object, and may still run when main() returns or exit() is
-/// called. What its handlers use must outlive it. See docs/guides/stopping.md.
+/// called. What its handlers refer to must outlive it, so let them capture handles by value. See docs/guides/embedding.md.
 /// @par Thread safety
 /// Methods may be called from any thread. Add and configure subscriptions before start().
 class ROWQ_API Broker {
@@ -243,8 +246,9 @@ public:
     /// its delivery. With std::string_view or std::span<const std::byte> as T, the payload is not
     /// copied; see DefaultCodec for its lifetime.
     ///
-    /// @param handler Called concurrently by all workers of the subscription, for jobs of any kind.
-    ///   Pass Kinds to have a handler for each kind.
+    /// @param handler Called concurrently by all workers of the subscription, for the kind that T declares,
+    ///   or for all jobs if T has no JobType. The options of that type become those of the subscription. Pass
+    ///   Kinds to have a handler for each kind.
     /// @param codec Decodes the payload. Default: DefaultCodec<T>.
     /// @throws Error `invalid_config` if `queue` is missing, is given for a table without a queue
     ///   column, or the payload column is missing; `already_subscribed` for a second subscription
@@ -270,7 +274,9 @@ public:
             detail::make_handler(table, std::move(handler), std::move(codec)));
     }
 
-    /// Subscribes to a table without a queue column. The whole table is one queue.
+    /// Subscribes to the queue that the handler's JobType declares, or to a table without a queue column.
+    /// @throws Error `invalid_config` if the types of several Kinds declare different queues; otherwise as for a
+    ///   named queue.
     template <TableDescription TableType, class F, class C = std::nullptr_t>
     requires(!std::convertible_to<F, std::string_view>) Subscription
         subscribe(const TableType& table, F handler, C codec = {}) {
@@ -298,6 +304,10 @@ public:
     ///   `closed` if the broker has started. start() throws if the schedule does not fit the table,
     ///   or without the control tables.
     void schedule(const AnyTable& table, const Schedule& schedule);
+    /// Declares a schedule that enqueues `job`: `schedule(jobs, {.name = "sales", .cron = "@daily"}, Report{})`.
+    /// Its JobType gives the queue, the priority and `expires`, unless the schedule sets them.
+    /// @throws Error `invalid_config` also if the schedule sets a kind or a payload.
+    void schedule(const AnyTable& table, const Schedule& schedule, const AnyJob& job);
 
     /// Declares a limit for all processes, which start() stores. Replaces this broker's earlier
     /// declaration with the same `queue` and `per_partition_key`.
@@ -359,21 +369,15 @@ public:
     /// Does not block. stop() does this by itself for a broker that has started.
     void abort_database_calls();
 
-    /// Asks run() to stop the broker and return. Does not block; safe to call from a handler. A
-    /// broker that was started with start() keeps running until stop().
+    /// Begins the shutdown of stop(), and returns at once. run() returns at its end, and the `stopped` event marks
+    /// it. A broker that has not started yet stops as soon as it has. Safe to call from a handler, but
+    /// not from a signal handler.
     void request_stop() noexcept;
 
     /// Makes this broker's matching subscriptions poll immediately.
     /// @param table The table name as written in the subscription's table description.
     /// @param queue Empty for all queues of the table.
     void wake(std::string_view table, std::string_view queue = {});
-
-    /// Returns how often rowq has retried its own statements after a deadlock or serialization
-    /// failure. A conflict in a handler's statement redelivers the job instead.
-    ///
-    /// If the count grows as fast as jobs are settled, check for other sessions that lock the same
-    /// rows in a different order, or lower the isolation level.
-    [[nodiscard]] std::uint64_t conflicts() const noexcept;
 
     /// Returns the broker's current state, for probes and metrics. Does not use the database and
     /// does not wait for start() or stop(), so it answers at once during an outage.

@@ -36,10 +36,10 @@ struct DefaultCodec : detail::MissingCodec {
     DefaultCodec() {
         static_assert(
             !detail::has_json_header<T>,
-            "no codec for this type: define its JSON conversion, as with NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Type, member1, member2) in the namespace of the type, or pass a codec");
+            "no codec for this type: define its JSON conversion, as with NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Type, member1, member2) in the namespace of the type, or pass a codec");
         static_assert(
             detail::has_json_header<T>,
-            "no codec for this type: include <rowq/json.hpp> and define its JSON conversion, specialise rowq::DefaultCodec, or pass a codec");
+            "no codec for this type: include <rowq/json.hpp> and define its JSON conversion, include <rowq/bridges/protobuf.hpp> for a message, specialise rowq::DefaultCodec, or pass a codec");
     }
     // Declared only to prevent follow-up compiler errors after the static_assert.
     /// Converts a payload to T. Only specialisations define it.

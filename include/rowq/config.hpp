@@ -5,8 +5,8 @@
 
 #include <rowq/broker.hpp>
 #include <rowq/detail/api.hpp>
+#include <rowq/internal/options.hpp>
 #include <rowq/limit.hpp>
-#include <rowq/options.hpp>
 #include <rowq/schedule.hpp>
 
 #include <chrono>
@@ -60,15 +60,19 @@ struct ROWQ_API Config {
         std::optional<std::chrono::milliseconds> expires = {};
         std::string location = {}; ///< "FILE:LINE:COLUMN" of the entry, for error messages
 
-        /// Like Config::set(), for the options of Option::Scope::kind.
+        /// @cond
+        // Like Config::set(), for the options of Option::Scope::kind.
         void set(const OptionValues& values);
+        /// @endcond
     };
 
     /// A `[[subscription.kind]]`.
     struct ROWQ_API Kind : JobOptions {
         std::string name = {};                 ///< empty: the jobs that have no kind
         std::vector<std::string> aliases = {}; ///< see rowq::Kind::alias()
-        OptionValues own_options = {}; ///< those that the entry sets instead of inheriting them
+        /// @cond
+        OptionValues own_options = {}; // those that the entry sets instead of inheriting them
+        /// @endcond
 
         /// Sets the aliases and the options that the file gives, and returns `target`.
         rowq::Kind apply_to(rowq::Kind target) const;
@@ -97,8 +101,10 @@ struct ROWQ_API Config {
         std::optional<std::map<std::string, int>> fair = {}; ///< weights by partition key, if on
         std::optional<CustomSql> sql = {};                   ///< `[subscription.sql]`
 
-        /// Like Config::set(), for the options of a subscription. Leaves `kinds` as they are.
+        /// @cond
+        // Like Config::set(), for the options of a subscription. Leaves `kinds` as they are.
         void set(const OptionValues& values);
+        /// @endcond
 
         /// Returns the entry with this name or alias, with its other names as the aliases. For any
         /// other name, returns a kind with the subscription's options.
@@ -152,9 +158,11 @@ struct ROWQ_API Config {
     std::vector<DeclaredLimit> limits = {};       ///< in the order of the file
     std::vector<DeclaredSchedule> schedules = {}; ///< in the order of the file
 
-    /// Overrides the options of the process; see declared_options(). Skips those of subscriptions.
-    /// @throws Error `invalid_config` for an unknown name or an invalid value.
+    /// @cond
+    // Overrides the options of the process; see declared_options(). Skips those of subscriptions.
+    // Throws Error `invalid_config` for an unknown name or an invalid value.
     void set(const OptionValues& values);
+    /// @endcond
 
     /// Returns the environment variables that no child process may inherit: the dashboard's token,
     /// and each `secret_env`.

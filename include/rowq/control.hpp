@@ -7,7 +7,8 @@
 
 #include <rowq/any_table.hpp>
 #include <rowq/detail/api.hpp>
-#include <rowq/ordering.hpp>
+#include <rowq/standard_table.hpp>
+#include <rowq/table_options.hpp>
 
 #include <chrono>
 #include <optional>
@@ -18,9 +19,6 @@
 namespace rowq {
 
 class Broker;
-
-/// How long rowq waits by default for another session's lock on a control table.
-inline constexpr std::chrono::milliseconds default_lock_timeout{10'000};
 
 /// The options of migrate() and migration_sql().
 struct MigrateOptions {

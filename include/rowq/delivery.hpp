@@ -48,25 +48,25 @@ public:
     ~Delivery() { release_if_unsettled(); }
 
     /// Returns the value of the job's id column.
-    [[nodiscard]] const Id& id() const noexcept { return state_->content.id; }
+    [[nodiscard]] const Id& id() const { return state().content.id; }
 
     /// Returns the attempt number, starting at 1. Without an `attempt` column, this is the
     /// subscription's own count if it has max_attempts(), and otherwise 0.
-    [[nodiscard]] int attempt() const noexcept { return state_->content.attempt; }
+    [[nodiscard]] int attempt() const { return state().content.attempt; }
 
     /// Returns the queue name, or an empty string if the table has no queue column.
-    [[nodiscard]] const std::string& queue() const noexcept { return state_->content.queue; }
+    [[nodiscard]] const std::string& queue() const { return state().content.queue; }
 
     /// Returns the job's kind as it is stored, or an empty string if it has none.
-    [[nodiscard]] const std::string& kind() const noexcept { return state_->content.kind; }
+    [[nodiscard]] const std::string& kind() const { return state().content.kind; }
 
     /// Returns the partition key as text, or std::nullopt if the job has none.
-    [[nodiscard]] const std::optional<std::string>& partition_key() const noexcept {
-        return state_->content.partition_key;
+    [[nodiscard]] const std::optional<std::string>& partition_key() const {
+        return state().content.partition_key;
     }
 
     /// Returns the headers as JSON text, including header columns, or "{}" if there are none.
-    [[nodiscard]] const std::string& headers() const noexcept { return state_->content.headers; }
+    [[nodiscard]] const std::string& headers() const { return state().content.headers; }
 
     /// Decodes the headers with DefaultCodec<T>. With <rowq/json.hpp>, T may be nlohmann::json or
     /// your own struct.
@@ -79,8 +79,8 @@ public:
 
     /// With Table::row_json(), returns a hash of the columns that stay the same between attempts,
     /// for idempotency keys. The JSON itself changes with the attempt count and the lease.
-    [[nodiscard]] std::optional<std::size_t> row_hash() const noexcept {
-        return state_->content.row_json_hash;
+    [[nodiscard]] std::optional<std::size_t> row_hash() const {
+        return state().content.row_json_hash;
     }
 
     /// Returns the trace context in the job's headers, which is empty if there is no valid one.
@@ -89,28 +89,28 @@ public:
 
     /// Returns a token that is triggered when the lease or lock is lost, the broker stops, the job
     /// is cancelled or it exceeds Subscription::timeout(). Long-running handlers should check it.
-    [[nodiscard]] std::stop_token stop_token() const { return state_->stop_token(); }
+    [[nodiscard]] std::stop_token stop_token() const { return state().stop_token(); }
 
     /// True once the lease or lock is known to be lost. Another worker may be running the job, and
     /// settle() will fail.
-    [[nodiscard]] bool lost() const noexcept { return state_->lost(); }
+    [[nodiscard]] bool lost() const { return state().lost(); }
 
     /// True if lost() is, or once the lease has expired before the database answered its renewal.
     /// Another worker may be running the job, but settle() succeeds if none has taken it over.
-    [[nodiscard]] bool maybe_lost() const noexcept { return state_->maybe_lost(); }
+    [[nodiscard]] bool maybe_lost() const { return state().maybe_lost(); }
 
     /// True once an operator has cancelled or deleted the job. It will not run again, unless it is
     /// redriven. An ack still completes it; any other outcome carries out the cancellation.
-    [[nodiscard]] bool cancelled() const noexcept { return state_->cancelled(); }
+    [[nodiscard]] bool cancelled() const { return state().cancelled(); }
 
     /// True once the job has exceeded Subscription::timeout().
-    [[nodiscard]] bool timed_out() const noexcept { return state_->timed_out(); }
+    [[nodiscard]] bool timed_out() const { return state().timed_out(); }
 
     /// True if the job was pushed with PushOptions::keep_result or into a job group.
-    [[nodiscard]] ROWQ_API bool keeps_result() const noexcept;
+    [[nodiscard]] ROWQ_API bool keeps_result() const;
     /// True if the push has asked for the result. The member of a job group keeps its result without
     /// that, but does not fail if the result cannot be kept.
-    [[nodiscard]] ROWQ_API bool requires_result() const noexcept;
+    [[nodiscard]] ROWQ_API bool requires_result() const;
     /// Says that the job has produced a result that cannot be kept. If the job is acked, readers of
     /// the result get `reason` as JobResult::error. Does nothing unless keeps_result().
     /// @throws JobFailure with `reason` and the outcome dead_letter() if requires_result().
@@ -126,22 +126,22 @@ public:
     /// Says why the job has failed, for a batch handler, whose exception would fail all of its jobs.
     /// Unless the outcome is ack(), the job fails as by a JobFailure with this message and that outcome.
     /// For retry(), the failure policy chooses the outcome.
-    void set_error(std::string message) const { state_->error_message = std::move(message); }
+    void set_error(std::string message) const { state().error_message = std::move(message); }
 
     /// Reports how far the job has got. Sends nothing: the latest report goes out with the worker's
     /// next heartbeat, within a second. May be called from any thread.
     /// @param fraction Clamped to between 0 and 1.
     /// @param message Cut to 200 bytes.
     void set_progress(double fraction, std::string_view message = {}) const {
-        state_->set_progress(fraction, message);
+        state().set_progress(fraction, message);
     }
 
     /// Adds a line to the log of this run. Its end is stored in the history when the job is settled;
     /// see HistorySettings::log_bytes. Prints and sends nothing. May be called from any thread.
     /// @param text A newline is added unless it ends with one. Invalid UTF-8 is replaced.
-    void log(std::string_view text) const { state_->log(text); }
+    void log(std::string_view text) const { state().log(text); }
     /// Returns how many bytes of this run's log are kept. If it is 0, log() does nothing.
-    [[nodiscard]] std::size_t log_limit() const noexcept { return state_->log_limit(); }
+    [[nodiscard]] std::size_t log_limit() const { return state().log_limit(); }
 
     /// Settles an owned delivery and blocks until the database has committed.
     ///
@@ -153,10 +153,7 @@ public:
     /// - `database`, `connect`: the statement failed; check Error::outcome_unknown().
     /// - `invalid_config`: dead_letter() has no destination or dead state; the job was retried.
     /// - `closed`: the broker was destroyed and has released the job.
-    void settle(Outcome outcome) {
-        const auto state = std::move(state_);
-        state->settle(outcome);
-    }
+    void settle(Outcome outcome) { take_state()->settle(outcome); }
 
     /// Starts settling an owned delivery and leaves it empty.
     ///
@@ -167,18 +164,14 @@ public:
     ///   that settle() would throw. It blocks other settlements, so it must be quick and must not
     ///   throw or settle a delivery.
     void settle_async(Outcome outcome, std::function<void(const Error*)> on_settled = {}) {
-        const auto state = std::move(state_);
-        state->settle_async(outcome, std::move(on_settled));
+        take_state()->settle_async(outcome, std::move(on_settled));
     }
 
     /// Settles an owned delivery as if its handler had thrown `error`: applies
     /// Subscription::on_failure() and notifies the observer. Blocks only as settle_async() does.
-    void fail(const std::exception& error) {
-        const auto state = std::move(state_);
-        state->fail(error);
-    }
+    void fail(const std::exception& error) { take_state()->fail(error); }
 
-    /// False once settled or moved from; then only destruction and assignment are allowed.
+    /// False once settled or moved from; every other call then throws Error `closed`.
     [[nodiscard]] explicit operator bool() const noexcept { return state_ != nullptr; }
 
 private:
@@ -187,7 +180,17 @@ private:
     explicit Delivery(std::shared_ptr<detail::DeliveryState> state) noexcept
         : state_(std::move(state)) {}
 
-    [[nodiscard]] detail::DeliveryState& state() const noexcept { return *state_; }
+    [[nodiscard]] detail::DeliveryState& state() const {
+        if (!state_)
+            throw Error(
+                ErrorCode::closed,
+                "the delivery was settled or moved: copy what you need from it before that");
+        return *state_;
+    }
+    [[nodiscard]] std::shared_ptr<detail::DeliveryState> take_state() {
+        static_cast<void>(state());
+        return std::move(state_);
+    }
 
     ROWQ_API void set_encoded_result(std::string value) const;
     void release_if_unsettled() noexcept {

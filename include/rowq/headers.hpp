@@ -21,6 +21,9 @@ public:
     /// Returns the JSON text.
     [[nodiscard]] const std::string& text() const noexcept { return text_; }
 
+    /// Compares the texts.
+    bool operator==(const Headers&) const = default;
+
 private:
     template <class T>
     [[nodiscard]] static std::string text_of(const T& headers) {

@@ -58,6 +58,10 @@ struct Health {
     std::vector<std::string> problems = {};             ///< why `ready` is false; one sentence each
     std::vector<SubscriptionHealth> subscriptions = {}; ///< empty until start() has succeeded
     PoolHealth pool = {};                               ///< the broker's connections
+    /// How often rowq has retried its own statements after a deadlock or serialization failure. A conflict in a
+    /// handler's statement redelivers the job instead. If the count grows as fast as jobs are settled, check for
+    /// other sessions that lock the same rows in a different order, or lower the isolation level.
+    std::uint64_t conflicts = 0;
 };
 
 /// Returns the enumerator's name, such as "stopping".

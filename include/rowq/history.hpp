@@ -5,7 +5,7 @@
 
 #include <rowq/any_table.hpp>
 #include <rowq/detail/api.hpp>
-#include <rowq/unique.hpp>
+#include <rowq/push_options.hpp>
 #include <rowq/value.hpp>
 
 #include <chrono>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include <rowq/detail/api.hpp>
-#include <rowq/ordering.hpp>
+#include <rowq/table_options.hpp>
 #include <rowq/value.hpp>
 
 #include <array>
@@ -106,7 +106,7 @@ struct WorkerProblem {
 struct JobDetails {
     JobInfo job = {};                                        ///< what a list shows about the job
     std::vector<std::pair<std::string, Value>> columns = {}; ///< names and values, as stored
-    std::optional<std::string> unique_key = {};              ///< see Publisher::push_unique()
+    std::optional<std::string> unique_key = {};              ///< see PushOptions::unique_key
     std::vector<WorkerProblem> problems = {};                ///< those that concern this job
     std::optional<JobProgress> progress = {}; ///< of a running job, from its worker's heartbeat
     /// The `due_at` column, if its value is no due time but marks a job that waits or has died waiting.

@@ -3,6 +3,8 @@
 
 #include <rowq/delivery.hpp>
 #include <rowq/detail/access.hpp>
+#include <rowq/detail/api.hpp>
+#include <rowq/job_type.hpp>
 #include <rowq/middleware.hpp>
 
 #include <chrono>
@@ -18,6 +20,7 @@ namespace rowq::detail {
 inline constexpr std::chrono::milliseconds default_stuck_after{10'000};
 
 struct JobOptions {
+    bool is_final = false; // they have been read, so a later change would have no effect
     std::optional<int> max_attempts;
     std::optional<std::pair<std::chrono::milliseconds, std::chrono::milliseconds>> backoff;
     std::optional<std::chrono::milliseconds> timeout;
@@ -25,6 +28,10 @@ struct JobOptions {
     std::optional<std::chrono::milliseconds> expires;
     std::function<Outcome(const std::exception&, const Delivery&)> on_failure;
 };
+
+// Sets what a job's type declares about its handler.
+ROWQ_API void apply_job_type(const JobType& type, JobOptions& options);
+[[noreturn]] ROWQ_API void reject_late_option();
 
 // Decodes and runs one job. Returns std::nullopt if the handler owns the delivery and settles it.
 // Throws Undecodable or the handler's exception.
@@ -37,6 +44,7 @@ struct KindOptions : JobOptions {
     HandlerCall call;
     std::optional<std::string> death_hook_kind;
     std::string death_hook_queue;
+    const JobType* type = nullptr; // if the handler's parameter has named the kind
 };
 
 } // namespace rowq::detail
@@ -60,11 +68,11 @@ public:
     ///
     /// @param limit 1 ms to 1 year.
     /// @param stuck_after The time from the timeout until the report: 0 to 1 year. Default: 10 s.
-    Handle& timeout(
+    Handle timeout(
         std::chrono::milliseconds limit,
-        std::chrono::milliseconds stuck_after = detail::default_stuck_after) {
-        job_options().timeout = limit;
-        job_options().stuck_after = stuck_after;
+        std::chrono::milliseconds stuck_after = detail::default_stuck_after) const {
+        this->editable().timeout = limit;
+        this->editable().stuck_after = stuck_after;
         return handle();
     }
 
@@ -72,8 +80,8 @@ public:
     /// PushOptions::expires takes precedence. Requires the control tables, and either `due_at` and
     /// `attempt` columns or `created_at`; see docs/guides/expiry.md.
     /// @param limit 1 ms to 100 years. Default: jobs never expire.
-    Handle& expires(std::chrono::milliseconds limit) {
-        job_options().expires = limit;
+    Handle expires(std::chrono::milliseconds limit) const {
+        this->editable().expires = limit;
         return handle();
     }
 
@@ -85,8 +93,8 @@ public:
     ///
     /// @param n At least 1, or unlimited_attempts. Default: 25 if jobs can die and the table has
     ///   `attempt` and `due_at` columns, which gives up after 4 to 9 days. Otherwise unlimited.
-    Handle& max_attempts(int n) {
-        job_options().max_attempts = n;
+    Handle max_attempts(int n) const {
+        this->editable().max_attempts = n;
         return handle();
     }
 
@@ -95,15 +103,24 @@ public:
     /// @param first_delay The delay after attempt 1. Default: 1 s.
     /// @param max_delay The maximum delay. Default: 1 day where max_attempts() defaults to 25,
     ///   and otherwise 5 min.
-    Handle& backoff(std::chrono::milliseconds first_delay, std::chrono::milliseconds max_delay) {
-        job_options().backoff = {first_delay, max_delay};
+    Handle backoff(
+        std::chrono::milliseconds first_delay, std::chrono::milliseconds max_delay) const {
+        this->editable().backoff = {first_delay, max_delay};
         return handle();
     }
 
+protected:
+    /// @cond
+    [[nodiscard]] auto& editable() const {
+        auto& options = detail::Access::options(handle());
+        if (options.is_final) detail::reject_late_option();
+        return options;
+    }
+    /// @endcond
+
 private:
-    [[nodiscard]] Handle& handle() noexcept { return static_cast<Handle&>(*this); }
-    [[nodiscard]] detail::JobOptions& job_options() noexcept {
-        return detail::Access::options(handle());
+    [[nodiscard]] const Handle& handle() const noexcept {
+        return static_cast<const Handle&>(*this);
     }
 };
 

@@ -26,7 +26,7 @@ struct nlohmann::adl_serializer<rowq::Id> {
     /// Writes a number or a string.
     template <class Json>
     static void to_json(Json& value, const rowq::Id& id) {
-        std::visit([&](const auto& one) { value = one; }, id);
+        value = id.is_integer() ? Json(id.integer()) : Json(to_string(id));
     }
     /// Throws nlohmann::json::exception for any other type.
     template <class Json>

@@ -16,16 +16,33 @@
 
 namespace rowq {
 
-/// A copyable handle for configuring one kind of job, returned by Kinds::add(). An option that is
-/// not set here has the subscription's value.
+namespace detail {
+template <class F>
+[[nodiscard]] consteval bool is_single_handler() {
+    if constexpr (takes_batch<F>())
+        return false;
+    else
+        return check_handler<Table<void>, F>();
+}
+} // namespace detail
+
+/// Sets the options of one kind of job. Kinds::add() returns it, and each setter returns a copy. An option
+/// that is set neither here nor by the JobType has the subscription's value.
 ///
+/// @par Lifetime
+/// A handle: copies are cheap and refer to the same kind. After Broker::subscribe(), a setter throws Error `closed`.
 /// @par Thread safety
-/// Not thread safe. Use it before Broker::subscribe(), which copies the options.
+/// Not thread safe.
 class Kind : public JobOptionSetters<Kind> {
 public:
+    /// Copies the handle. A move does the same, so no handle is ever empty.
+    Kind(const Kind&) = default;
+    /// Makes this handle refer to another kind.
+    Kind& operator=(const Kind&) = default;
+
     /// Also handles jobs of the kind `name`, such as those from before a rename. May be repeated.
-    Kind& alias(std::string_view name) {
-        options_->names.emplace_back(name);
+    Kind alias(std::string_view name) const {
+        editable().names.emplace_back(name);
         return *this;
     }
     /// Gives this kind a *death hook*: when one of its jobs dies or expires, the same transaction pushes
@@ -35,16 +52,16 @@ public:
     /// @param hook_kind Not empty. Any worker may have its handler.
     /// @param queue The queue of the hook's job. Default: the one in which the job has died. Required
     ///   in a strict order, where the dead job would block its hook.
-    Kind& on_death(std::string_view hook_kind, std::string_view queue = {}) {
-        options_->death_hook_kind = hook_kind;
-        options_->death_hook_queue = queue;
+    Kind on_death(std::string_view hook_kind, std::string_view queue = {}) const {
+        editable().death_hook_kind = hook_kind;
+        editable().death_hook_queue = queue;
         return *this;
     }
     /// Adds middleware around this kind's handler, inside that of BrokerOptions::middleware(). Only
     /// Middleware::handle() is called.
     /// @param middleware Not null.
-    Kind& middleware(std::shared_ptr<Middleware> middleware) {
-        options_->middleware.push_back(std::move(middleware));
+    Kind middleware(std::shared_ptr<Middleware> middleware) const {
+        editable().middleware.push_back(std::move(middleware));
         return *this;
     }
 
@@ -59,7 +76,7 @@ private:
 
 /// The handlers for several kinds of jobs. Pass it to Broker::subscribe() in place of a handler;
 /// the table needs a Table::kind() column. Several subscriptions may use the same object, and
-/// then share its handlers. It need not outlive them.
+/// then share its handlers. It need not outlive them. Once it has been subscribed, add() throws Error `closed`.
 ///
 /// The subscription claims only jobs that it has a handler for. The others stay in the queue, with
 /// all their attempts, for a worker that knows their kind.
@@ -71,7 +88,32 @@ private:
 /// Not thread safe.
 class Kinds {
 public:
-    /// Adds the handler for the jobs of one kind.
+    /// Creates an empty list.
+    Kinds() = default;
+    /// Calls add() for each handler: `rowq::Kinds{send_email, resize_image}`.
+    template <class... F>
+    requires(!std::same_as<F, Kinds> && ...) explicit Kinds(F... handlers) {
+        (add(std::move(handlers)), ...);
+    }
+
+    /// Adds the handler for the kind that the type of its first parameter declares; see JobType.
+    /// @param handler As for Broker::subscribe(), but not a batch handler.
+    template <class F>
+    Kind add(F handler) {
+        const Kind kind = insert(std::move(handler), nullptr);
+        if constexpr (detail::is_single_handler<F>()) {
+            using Job = detail::PayloadTypeOf<F>;
+            if constexpr (detail::check_declared<Job>()) {
+                kind.options_->type = detail::declaration_of<Job>();
+                detail::apply_job_type(job_type<Job>, *kind.options_);
+                kind.alias(job_type<Job>.kind);
+            }
+        }
+        return kind;
+    }
+
+    /// Adds the handler for a kind that no type declares, such as one that is known only at run time, or
+    /// that of a death hook. Any JobType of the handler's parameter is ignored.
     /// @param name UTF-8 text, compared exactly. Empty: the jobs that have no kind.
     /// @param handler As for Broker::subscribe(), but not a batch handler.
     /// @param codec Decodes the payload. Default: DefaultCodec<T>.
@@ -100,8 +142,10 @@ private:
         static_assert(
             !detail::takes_batch<F>(),
             "a kind's handler takes one job; a subscription's batch handler can read Delivery::kind()");
+        if (!kinds_.empty() && kinds_.front().first.options_->is_final)
+            detail::reject_late_option();
         Kind kind;
-        if constexpr (!detail::takes_batch<F>() && detail::check_handler<Table<void>, F>()) {
+        if constexpr (detail::is_single_handler<F>()) {
             const auto shared = detail::SharedHandler<F>(std::move(handler));
             kinds_.emplace_back(kind, [shared, codec = std::move(codec)](const AnyTable& table) {
                 return detail::single_handler(
@@ -117,6 +161,7 @@ private:
             auto handler = bind(table);
             all.writes |= handler.writes;
             all.kinds.emplace_back(*kind.options_).call = std::move(handler.call);
+            kind.options_->is_final = true;
         }
         return all;
     }

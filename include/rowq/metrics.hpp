@@ -61,8 +61,8 @@ struct BacklogOptions {
 /// Reports the counters of a Metrics, the health of a broker and the backlog of tables.
 ///
 /// @par Lifetime
-/// The broker must outlive the exporter and must not be moved meanwhile. It may be in any state.
-/// The destructor waits for a reading of a table that is in progress, whose statements
+/// A handle: copies are cheap and share their state. After the broker is destroyed, it is reported as stopped.
+/// The destructor of the last copy waits for a reading of a table that is in progress, whose statements
 /// BrokerOptions::statement_timeout() limits.
 /// @par Thread safety
 /// Safe to use from any thread.
@@ -76,15 +76,12 @@ public:
     MetricsExporter(std::shared_ptr<const Metrics> metrics, const Broker& broker);
     /// Reports only the tables that it watches, for a process that runs no jobs.
     MetricsExporter();
-    ~MetricsExporter();
-    MetricsExporter(const MetricsExporter&) = delete;
-    MetricsExporter& operator=(const MetricsExporter&) = delete;
 
     /// Adds the backlog of a table, as counted by Admin::stats(). Does not connect yet.
     /// @param reader Provides the connection. It may be the exporter's broker, or another one that
     ///   is never started, so that counting does not use the workers' pool.
     /// @throws Error `invalid_config` if the table is watched already.
-    void watch(Broker& reader, const AnyTable& table, const BacklogOptions& options = {});
+    void watch(Broker& reader, const AnyTable& table, const BacklogOptions& options = {}) const;
 
     /// Returns all metrics in Prometheus's text format.
     ///
@@ -98,7 +95,7 @@ public:
 
 private:
     struct State;
-    std::unique_ptr<State> state_;
+    std::shared_ptr<State> state_;
 };
 
 } // namespace rowq

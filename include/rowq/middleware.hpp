@@ -39,11 +39,12 @@ struct HandleCall {
 /// One push of a Publisher, with or without unique keys. Valid only during Middleware::publish().
 struct PublishCall {
     std::string_view table = {}; ///< as written in the table description
-    std::string_view queue = {}; ///< the publisher's, or empty; a NewJob may name another
+    std::string_view queue = {}; ///< that of the first job; empty if the table has no queue column
     std::size_t count = 0;       ///< the number of jobs
     bool stores_headers = false; ///< the table has a `headers` column
-    PushOptions options = {};    ///< middleware may change them before it calls `next`
-    std::vector<Id> ids = {};    ///< after `next`: the new jobs, or for duplicates the existing
+    PushOptions options =
+        {}; ///< those of the call; middleware may change them before it calls `next`
+    std::vector<Id> ids = {}; ///< after `next`: the new jobs, or for duplicates the existing
 };
 
 /// Wraps handling and publishing; see BrokerOptions::middleware(). Override either method.

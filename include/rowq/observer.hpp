@@ -19,8 +19,8 @@ class Delivery;
 
 /// A broker event. Its views and pointers are valid only during Observer::on().
 struct Event {
-    /// What happened. Each kind names the fields that it sets.
-    enum class Kind {
+    /// What happened. Each type names the fields that it sets.
+    enum class Type {
         opened,  ///< a subscription passed its startup checks
         warning, ///< a non-fatal problem; `text` describes it and the fix
         claimed, ///< `count` jobs were claimed
@@ -61,16 +61,16 @@ struct Event {
         expired, ///< job `job_id` has ended, because it missed its deadline
     };
 
-    Kind kind = Kind::opened;           ///< what happened
+    Type type = Type::opened;           ///< what happened
     std::string_view subscription = {}; ///< the queue name, or the table name if there is none
     std::string_view table = {};        ///< empty for events of the whole broker
     const Id* job_id = nullptr;         ///< the job's id; null unless the event is about one job
     int attempt = 0;                    ///< the job's attempt number, or 0 if unknown
-    std::size_t count = 0;              ///< the number of jobs or leases; see Kind
+    std::size_t count = 0;              ///< the number of jobs or leases; see Type
     /// Empty in a `failed` event if the handler settled or moved its delivery before throwing, and
     /// in an `undecodable` event if the job is skipped.
     std::optional<Outcome> outcome = {};
-    std::string_view text = {};         ///< a description or reason; see Kind
+    std::string_view text = {};         ///< a description or reason; see Type
     const Error* error = nullptr;       ///< the error behind the event, if any
     const Delivery* delivery = nullptr; ///< the job of a `started` event; otherwise null
     /// The time from when the job was due until its handler started. Set in the events of a job
@@ -90,7 +90,7 @@ struct Event {
 };
 
 /// Returns the enumerator's name, such as "settled".
-[[nodiscard]] ROWQ_API std::string_view to_string(Event::Kind kind) noexcept;
+[[nodiscard]] ROWQ_API std::string_view to_string(Event::Type type) noexcept;
 
 /// Receives every event of a broker.
 ///

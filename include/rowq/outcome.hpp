@@ -2,9 +2,11 @@
 #pragma once
 
 #include <rowq/detail/api.hpp>
+#include <rowq/value.hpp>
 
 #include <chrono>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace rowq {
@@ -13,7 +15,7 @@ namespace rowq {
 class Outcome {
 public:
     /// The possible decisions. See the functions of the same names.
-    enum class Kind : std::uint8_t {
+    enum class Type : std::uint8_t {
         ack,         ///< the job has succeeded
         drop,        ///< the job is discarded
         retry,       ///< the job runs again at once
@@ -23,40 +25,43 @@ public:
     };
 
     /// Creates an outcome. Prefer ack(), drop(), retry(), retry_after(), snooze() and dead_letter().
-    constexpr explicit Outcome(Kind kind, std::chrono::microseconds delay = {}) noexcept
-        : kind_(kind), delay_(delay) {}
+    constexpr explicit Outcome(Type type, std::chrono::microseconds delay = {}) noexcept
+        : type_(type), delay_(delay) {}
 
     /// Returns the decision.
-    [[nodiscard]] constexpr Kind kind() const noexcept { return kind_; }
+    [[nodiscard]] constexpr Type type() const noexcept { return type_; }
 
-    /// Returns the retry delay, which is zero unless the kind is retry_after or snooze.
+    /// Returns the retry delay, which is zero unless the type is retry_after or snooze.
     [[nodiscard]] constexpr std::chrono::microseconds delay() const noexcept { return delay_; }
 
     /// True for the snooze that is reported when a job begins to wait; see Workflow.
     [[nodiscard]] constexpr bool waits() const noexcept { return delay_ == indefinite; }
     /// The delay() of such a snooze, which is longer than any other.
     static constexpr std::chrono::years indefinite{150};
-    /// Compares kind and delay.
+    /// Compares type and delay.
     friend constexpr bool operator==(const Outcome&, const Outcome&) = default;
 
 private:
-    Kind kind_;
+    Type type_;
     std::chrono::microseconds delay_;
 };
 
 /// Returns the enumerator's name, such as "retry_after".
-[[nodiscard]] ROWQ_API std::string_view to_string(Outcome::Kind kind) noexcept;
+[[nodiscard]] ROWQ_API std::string_view to_string(Outcome::Type type) noexcept;
+
+/// Returns the type and any delay, such as "ack" or "retry_after(1.5s)". Streams print the same.
+[[nodiscard]] ROWQ_API std::string to_string(const Outcome& outcome);
 
 /// Completes the job. Its row is deleted, or marked through `processed_at` or `status`.
-[[nodiscard]] constexpr Outcome ack() noexcept { return Outcome{Outcome::Kind::ack}; }
+[[nodiscard]] constexpr Outcome ack() noexcept { return Outcome{Outcome::Type::ack}; }
 
 /// Discards the job. Changes the row like ack(), unless CustomSql::drop is set, but rolls back the
 /// writes of the handler's Tx and is reported as a drop.
-[[nodiscard]] constexpr Outcome drop() noexcept { return Outcome{Outcome::Kind::drop}; }
+[[nodiscard]] constexpr Outcome drop() noexcept { return Outcome{Outcome::Type::drop}; }
 
 /// Retries the job immediately, keeping its position. Counts towards max_attempts.
 /// After five immediate redeliveries of one job, each further one is delayed by 20 ms to 1 s.
-[[nodiscard]] constexpr Outcome retry() noexcept { return Outcome{Outcome::Kind::retry}; }
+[[nodiscard]] constexpr Outcome retry() noexcept { return Outcome{Outcome::Type::retry}; }
 
 /// Retries the job after a delay. Counts towards max_attempts. Without a `due_at` column, only
 /// this subscription observes the delay, and only until it stops.
@@ -65,10 +70,10 @@ template <class Rep, class Period>
 [[nodiscard]] constexpr Outcome retry_after(std::chrono::duration<Rep, Period> delay) noexcept {
     using seconds = std::chrono::duration<double>;
     constexpr std::chrono::hours max_delay{24 * 36'525};
-    if (!(seconds(delay) > seconds::zero())) return Outcome{Outcome::Kind::retry_after};
-    if (seconds(delay) > seconds(max_delay)) return Outcome{Outcome::Kind::retry_after, max_delay};
+    if (!(seconds(delay) > seconds::zero())) return Outcome{Outcome::Type::retry_after};
+    if (seconds(delay) > seconds(max_delay)) return Outcome{Outcome::Type::retry_after, max_delay};
     return Outcome{
-        Outcome::Kind::retry_after, std::chrono::duration_cast<std::chrono::microseconds>(delay)};
+        Outcome::Type::retry_after, std::chrono::duration_cast<std::chrono::microseconds>(delay)};
 }
 
 /// Runs the job again after a delay, without using an attempt or recording a failure. Use it when
@@ -76,14 +81,14 @@ template <class Rep, class Period>
 /// @param delay Measured from now and clamped to between zero and 100 years.
 template <class Rep, class Period>
 [[nodiscard]] constexpr Outcome snooze(std::chrono::duration<Rep, Period> delay) noexcept {
-    return Outcome{Outcome::Kind::snooze, retry_after(delay).delay()};
+    return Outcome{Outcome::Type::snooze, retry_after(delay).delay()};
 }
 
 /// Moves the job to the destination set by Subscription::dead_letter(). If none is set, marks the
 /// job as dead in place. If the table has no `failed_at` column or dead status either, the
 /// settlement fails with `invalid_config` and the job is retried.
 [[nodiscard]] constexpr Outcome dead_letter() noexcept {
-    return Outcome{Outcome::Kind::dead_letter};
+    return Outcome{Outcome::Type::dead_letter};
 }
 
 } // namespace rowq

@@ -1,6 +1,7 @@
-// The options of a push.
+// The options and results of a push.
 #pragma once
 
+#include <rowq/detail/api.hpp>
 #include <rowq/headers.hpp>
 #include <rowq/trace_context.hpp>
 #include <rowq/value.hpp>
@@ -10,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace rowq {
@@ -17,13 +19,38 @@ namespace rowq {
 /// How long a result is kept if nothing else is asked for, and a job group once it is complete.
 inline constexpr std::chrono::hours default_keep_result{24};
 
+/// What a push does if an unfinished job of its queue, the *existing job*, has the same unique key.
+enum class OnConflict : std::uint8_t {
+    keep, ///< inserts nothing, whether the existing job is queued or runs
+    /// Deletes the key's queued jobs and inserts the new job (debounce). If the existing job runs,
+    /// the new job is deferred until it has ended.
+    replace,
+    /// Inserts nothing if the existing job is queued. If it runs, the new job is deferred.
+    follow,
+};
+
 /// Options for a push, as in `push(job, {.delay = 5min})`.
 ///
 /// If an option is unset and its column is `generated`, the database's column default applies
 /// instead of the default given here.
 struct PushOptions {
-    /// Selects the job's handler; see Kinds. UTF-8 text. Requires a `kind` column. Default: none.
+    /// A queue of the publisher's table. Default: the publisher's queue, or else that of the JobType.
+    std::string queue = {};
+    /// Selects the handler of a job whose type declares no kind; see JobType. UTF-8 text. Requires a
+    /// `kind` column. Default: the declared kind, which a push cannot change, or else none.
     std::optional<std::string> kind = {};
+
+    /// Makes the job unique: `on_conflict` applies while an unfinished job of its queue has the same key. A duplicate
+    /// is a PushResult, not an error. 1 to 255 bytes of UTF-8 without zero bytes; case-sensitive.
+    /// Requires Table::unique_key() and the control tables. See docs/guides/unique-jobs.md. Default: none.
+    std::optional<std::string> unique_key = {};
+    /// What to do if the unique key is taken. Default: OnConflict::keep.
+    std::optional<OnConflict> on_conflict = {};
+    /// Keeps the unique key taken for this long after the push, even if the job finishes or is deleted
+    /// earlier. 0 to 100 years. Requires OnConflict::keep. Only pushes with a window observe one.
+    /// Default: the key is taken only while the job is unfinished.
+    std::optional<std::chrono::microseconds> unique_window = {};
+
     /// The time until the job is due, by the broker's clock. At most 100 years. Requires a
     /// `due_at` column. Default: due now.
     std::optional<std::chrono::microseconds> delay = {};
@@ -67,15 +94,48 @@ struct PushOptions {
     /// has stored a step or a wait. The job ends as JobState::expired instead. A running handler
     /// continues. From 1 ms to 100 years, and longer than the delay. Default: never.
     std::optional<std::chrono::milliseconds> expires = {};
+
+    /// Compares all members.
+    bool operator==(const PushOptions&) const = default;
 };
 
-/// A job with its own options and queue, for Publisher::push_many().
+/// A job with its own options, for Publisher::push_many().
 template <class T>
 struct NewJob {
     T job; ///< the job, as for Publisher::push()
     /// Each option that is set overrides that of the call. Headers and columns are merged by name.
     PushOptions options = {};
-    std::string queue = {}; ///< a queue of the publisher's table; default: the publisher's queue
+};
+
+/// What a push did. Without a unique key, it is always `inserted`.
+enum class PushOutcome : std::uint8_t {
+    inserted,  ///< the job has no unique key, or its key was free
+    duplicate, ///< nothing was inserted
+    replaced,  ///< the new job took the place of a queued one
+    deferred,  ///< the new job waits for one that is running or being cancelled
+};
+
+/// Returns the enumerator's name, such as "deferred".
+[[nodiscard]] ROWQ_API std::string_view to_string(PushOutcome outcome) noexcept;
+
+/// The result of Publisher::push().
+struct PushResult {
+    Id id = {}; ///< the new job, or the existing job for a duplicate
+    PushOutcome outcome = PushOutcome::inserted; ///< what the push did
+
+    /// Compares all members.
+    bool operator==(const PushResult&) const = default;
+};
+
+/// The result of Publisher::push_many(). Both lists are in the order of the jobs.
+struct PushResults {
+    std::vector<Id> ids = {};               ///< see PushResult::id
+    std::vector<PushOutcome> outcomes = {}; ///< see PushResult::outcome
+
+    /// Returns the result of one job. @throws std::out_of_range if there is no such job.
+    [[nodiscard]] PushResult at(std::size_t index) const {
+        return {ids.at(index), outcomes.at(index)};
+    }
 };
 
 } // namespace rowq

@@ -22,8 +22,8 @@ namespace detail {
 class ROWQ_API ReceiverCore {
 public:
     explicit ReceiverCore(Subscription subscription);
-    ReceiverCore(ReceiverCore&&) noexcept = default;
-    ReceiverCore& operator=(ReceiverCore&&) = delete;
+    ReceiverCore(const ReceiverCore&) = delete;
+    ReceiverCore& operator=(const ReceiverCore&) = delete;
     ~ReceiverCore();
 
     // Calls the subscription's handler on this thread, once for each job.
@@ -55,7 +55,8 @@ struct Received {
 /// no call here waits for the database. See docs/guides/receiving.md.
 ///
 /// @par Lifetime
-/// Create it before the broker starts. It may outlive the broker, and is then closed(). Destroying it
+/// A handle: copies are cheap and share their state. Create it before the broker starts. It may outlive the
+/// broker, and is then closed(). Destroying the last copy
 /// acts like suspend(), and leaves the jobs that it has returned as they are.
 /// @par Thread safety
 /// Safe to use from any thread. Each job goes to one caller.
@@ -76,22 +77,26 @@ public:
     };
 
     /// Subscribes to one queue of a table.
-    /// @param queue Required if the table has a queue column; otherwise it must be empty.
+    /// If T has a JobType, the receiver takes only that kind.
+    /// @param queue Default: that of T's JobType, or none if the table has no queue column.
     /// @param codec Decodes the payload. Default: DefaultCodec<T>.
     /// @throws Error as Broker::subscribe().
     template <TableDescription TableType>
     Receiver(Broker& broker, const TableType& table, std::string_view queue = {}, C codec = {})
-        : core_(broker.subscribe(table, queue, &collect, std::move(codec))) {}
+        : core_(std::make_shared<detail::ReceiverCore>(
+              broker.subscribe(table, queue, &collect, std::move(codec)))) {}
 
     /// Subscribes to some kinds of jobs in one queue. The others stay there for another worker.
     template <TableDescription TableType>
     Receiver(Broker& broker, const TableType& table, std::string_view queue, const Kinds& kinds)
-        : core_(broker.subscribe(table, queue, kinds.kinds_)) {}
+        : core_(std::make_shared<detail::ReceiverCore>(
+              broker.subscribe(table, queue, kinds.kinds_))) {}
 
     /// Subscribes to every queue of a table with order by queue.
     template <TableDescription TableType>
     Receiver(Broker& broker, const TableType& table, AllQueues all, C codec = {})
-        : core_(broker.subscribe(table, all, &collect, std::move(codec))) {}
+        : core_(std::make_shared<detail::ReceiverCore>(
+              broker.subscribe(table, all, &collect, std::move(codec)))) {}
 
     /// Returns the options, which may be set until the broker starts.
     ///
@@ -102,7 +107,7 @@ public:
     /// Subscription::workers() says how many jobs the program can run at once, and starts no threads.
     /// Each unsettled job occupies a worker, and receive() returns none while all are occupied. By
     /// default, the receiver reports its unsettled jobs plus those that it is asked for as its workers.
-    [[nodiscard]] Subscription& options() noexcept { return core_.subscription; }
+    [[nodiscard]] Subscription options() const noexcept { return core_->subscription; }
 
     /// Returns up to `max` jobs as soon as there is one.
     ///
@@ -114,27 +119,27 @@ public:
     /// @return Nothing after the timeout, or at once if the receiver is closed().
     /// @throws Error `invalid_config` if `max` is 0, or in a forked child.
     [[nodiscard]] std::vector<Received<T>> receive(
-        std::size_t max, std::chrono::milliseconds timeout) {
+        std::size_t max, std::chrono::milliseconds timeout) const {
         std::vector<Received<T>> jobs;
         const Collecting scope(jobs);
-        core_.receive(max, timeout);
+        core_->receive(max, timeout);
         return jobs;
     }
 
     /// Returns a descriptor for poll(), epoll or an event loop. While it is readable, call receive()
     /// with a timeout of 0, which may return nothing. It stays readable once the receiver is
     /// closed(). Do not read or close it; it is valid as long as the receiver.
-    [[nodiscard]] int descriptor() const noexcept { return core_.descriptor(); }
+    [[nodiscard]] int descriptor() const noexcept { return core_->descriptor(); }
 
     /// Stops claiming, and releases the prefetched jobs without using their attempts. receive() then
     /// finds nothing. Affects only this receiver, unlike Admin::pause(). To give back a job that was
     /// received, also without using its attempt, settle it with snooze().
-    void suspend() { core_.suspend(true); }
+    void suspend() const { core_->suspend(true); }
     /// Undoes suspend().
-    void resume() { core_.suspend(false); }
+    void resume() const { core_->suspend(false); }
 
     /// Whether the broker is stopping or gone, or the queue of a Subscription::drain() is empty.
-    [[nodiscard]] bool closed() const { return core_.closed(); }
+    [[nodiscard]] bool closed() const { return core_->closed(); }
 
 private:
     /// @cond
@@ -155,7 +160,7 @@ private:
         Collecting::current->push_back({std::move(job), std::move(delivery)});
     }
 
-    detail::ReceiverCore core_;
+    std::shared_ptr<detail::ReceiverCore> core_;
 };
 
 } // namespace rowq

@@ -1,12 +1,11 @@
-// The main header: table descriptions, brokers, publishers, administration and JSON codecs.
+// The main header: what a publisher and a worker need.
+//
+// For JSON payloads, add <rowq/json.hpp>. Results and steps are in <rowq/workflow.hpp>, administration
+// is in <rowq/admin.hpp>, and the configuration file is in <rowq/config.hpp>.
 #pragma once
 
-#include <rowq/admin.hpp>
 #include <rowq/broker.hpp>
-#include <rowq/config.hpp>
-#include <rowq/control.hpp>
-#include <rowq/json.hpp>
+#include <rowq/limit.hpp>
 #include <rowq/publisher.hpp>
-#include <rowq/receiver.hpp>
+#include <rowq/schedule.hpp>
 #include <rowq/standard_table.hpp>
-#include <rowq/workflow.hpp>

@@ -2,20 +2,20 @@
 // column list and no DDL, and the CLI and the dashboard work on it without a configuration file.
 #pragma once
 
-#include <rowq/claim_strategy.hpp>
-#include <rowq/control.hpp>
 #include <rowq/detail/api.hpp>
-#include <rowq/ordering.hpp>
 #include <rowq/table.hpp>
+#include <rowq/table_options.hpp>
 
 #include <chrono>
 #include <optional>
 #include <string>
-#include <vector>
 
 namespace rowq {
 
 class Broker;
+
+/// How long rowq waits by default for another session's lock when it creates or changes a table.
+inline constexpr std::chrono::milliseconds default_lock_timeout{10'000};
 
 /// Selects the name and variant of the standard table, like the options of `rowq init`.
 struct StandardTableOptions {
@@ -27,7 +27,7 @@ struct StandardTableOptions {
     /// See Table::order(). With order by key, every push must have a partition key. Default: none.
     std::optional<Ordering> order = {};
     /// Adds the index that keeps Subscription::fair() and limits per key fast with a large backlog,
-    /// also to an existing table, which is then upgraded as by init_standard_table(). Off by
+    /// also to an existing table, which is then upgraded as with `upgrade`. Off by
     /// default, because jobs without a key pay for it too.
     bool key_index = false;
     bool done_jobs = false; ///< adds `processed_at`, so that an ack keeps the row
@@ -37,13 +37,25 @@ struct StandardTableOptions {
     /// Has Citus distribute the table; see docs/reference/citus.md. Needs the lease strategy. Not
     /// with FIFO groups or `trigger`. Such a table has no unique keys.
     bool distributed = false;
+    /// Gives a new table a payload column for any bytes, as for Protocol Buffers. Otherwise the column is text, and
+    /// a push refuses Bytes, invalid UTF-8 and zero bytes on every database. See docs/guides/payloads.md.
+    bool binary_payload = false;
+
+    // The options below matter only to create_standard_table().
+
+    /// Also brings an existing table up to date, as `rowq init` does: it adds missing columns, indexes and the
+    /// trigger. The table may be in use; docs/guides/operations/upgrade.md says how long its writers wait. Each index
+    /// must be built within the broker's statement timeout. Restart the workers before using a new column.
+    bool upgrade = false;
     bool allow_replication = false; ///< see MigrateOptions::allow_replication
+    std::chrono::milliseconds lock_timeout =
+        default_lock_timeout; ///< see MigrateOptions::lock_timeout
 };
 
 /// Describes the standard table, without connecting. Thread safe.
 ///
 /// Use it if a deployment step creates the table. Jobs have a queue, a kind, a priority, a due time, an
-/// attempt count, headers, a failure history, a dead state, a partition key, a unique key and a text
+/// attempt count, headers, a failure history, a dead state, a partition key, a unique key and a
 /// payload. An older table that lacks kinds or either key works too, without that feature.
 ///
 /// @param options Must be those with which the table was created. In particular, workers that omit
@@ -58,7 +70,7 @@ struct StandardTableOptions {
 /// After a failure or a crash, the next call completes the work.
 ///
 /// An existing table keeps its columns and rows. The description has the columns that the table has,
-/// even if the options omit them. init_standard_table() adds those of newer versions.
+/// even if the options omit them. StandardTableOptions::upgrade adds those of newer versions.
 ///
 /// A name without a schema refers to the table that the search path finds, if there is one. The
 /// observer gets a warning if that table hides another, or if anonymous users can write the tables.
@@ -69,7 +81,6 @@ struct StandardTableOptions {
 ///
 /// @param broker Provides the connection. It need not be started, and must not have stopped.
 /// @param options Default: `rowq_jobs`, with leases.
-/// @param lock_timeout See MigrateOptions::lock_timeout.
 /// @throws Error `invalid_config` as standard_table(), or if the table is registered with another
 ///   claim strategy, lock key or order; `schema`, before any change, if the existing table
 ///   lacks a column that the options need; otherwise as migrate(). With FIFO groups, missing
@@ -77,43 +88,6 @@ struct StandardTableOptions {
 /// @par Thread safety
 /// Safe to call from any thread.
 ROWQ_API Table<void> create_standard_table(
-    Broker& broker, const StandardTableOptions& options = {},
-    std::chrono::milliseconds lock_timeout = default_lock_timeout);
-
-/// Like create_standard_table(), for a deployment step such as `rowq init`. It also brings an
-/// existing table up to date: it adds missing columns, indexes and the trigger.
-///
-/// The table may be in use; docs/guides/operations/upgrade.md says how long its writers wait. Each index must
-/// be built within the broker's statement timeout. Restart the workers before using a new column.
-ROWQ_API void init_standard_table(
-    Broker& broker, const StandardTableOptions& options = {},
-    std::chrono::milliseconds lock_timeout = default_lock_timeout);
-
-/// The idempotent statements that set a standard table up. Run the three lists in this order.
-struct StandardTableSql {
-    std::vector<std::string> control_tables = {}; ///< optional, together with `registration`
-    std::vector<std::string> table = {};          ///< the job table and its indexes
-    std::vector<std::string> registration = {};   ///< see register_table()
-    /// A query for tools that run the lists themselves. If it selects a row, create nothing: its one
-    /// column says which publication would include a new table, and what to do. Empty with
-    /// StandardTableOptions::allow_replication, and on databases other than PostgreSQL.
-    std::string replication_check = {};
-};
-
-/// Returns the SQL of `rowq init --print`, for other migration tools. Does not connect. Thread safe.
-/// @throws Error `invalid_config` as standard_table().
-[[nodiscard]] ROWQ_API StandardTableSql
-standard_table_sql(Broker& broker, const StandardTableOptions& options = {});
-
-/// Describes an existing standard table by its columns and its registration. Only reads. Thread safe.
-///
-/// An unregistered table uses leases if it has `locked_until`, and otherwise row locks.
-///
-/// @param lock_key If not empty, selects the advisory strategy with this key instead.
-/// @return std::nullopt if there is no such table.
-/// @throws Error `schema` if it is not a standard table; `invalid_config` for a `lock_key` on a
-///   table that uses leases; `connect` or `database` if the database fails or refuses.
-[[nodiscard]] ROWQ_API std::optional<Table<void>> open_standard_table(
-    Broker& broker, const std::string& name = "rowq_jobs", const std::string& lock_key = {});
+    Broker& broker, const StandardTableOptions& options = {});
 
 } // namespace rowq

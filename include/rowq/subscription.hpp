@@ -4,9 +4,8 @@
 #include <rowq/custom_sql.hpp>
 #include <rowq/delivery.hpp>
 #include <rowq/job_options.hpp>
-#include <rowq/ordering.hpp>
 #include <rowq/outcome.hpp>
-#include <rowq/worker_pool.hpp>
+#include <rowq/table_options.hpp>
 
 #include <algorithm>
 #include <chrono>
@@ -20,6 +19,25 @@
 #include <utility>
 
 namespace rowq {
+
+/// Describes a worker pool. Subscriptions of one broker that pass the same name to
+/// Subscription::workers() share it, also across tables.
+struct WorkerPool {
+    std::string name = {};   ///< not empty; appears in heartbeats and metrics
+    std::size_t workers = 1; ///< how many handlers run at once in total; at least 1
+};
+
+/// A subscription's share of a worker pool.
+struct PoolShare {
+    /// Smaller values go first. A subscription gets a worker only while all those with a smaller
+    /// value have no due jobs that they could start.
+    int priority = 0;
+    /// Among subscriptions of equal priority that have due jobs, the number of handler calls is
+    /// proportional to the weight. 1 to 1,000,000.
+    int weight = 1;
+    /// How many of the pool's workers this subscription may use at once. Default: all.
+    std::optional<std::size_t> max_workers = {};
+};
 
 /// For Subscription::max_attempts(): retry for ever.
 inline constexpr int unlimited_attempts = std::numeric_limits<int>::max();
@@ -59,20 +77,28 @@ struct SubscriptionOptions : JobOptions {
 };
 } // namespace detail
 
-/// A copyable handle for configuring a subscription, returned by Broker::subscribe().
+/// Sets the options of a subscription. Broker::subscribe() returns it, and each setter returns a copy.
 ///
 /// Broker::start() throws `invalid_config` if an option is invalid.
 ///
+/// @par Lifetime
+/// A handle: copies are cheap and refer to the same subscription, which lasts as long as its broker. Once that has
+/// started, stopped or been destroyed, a setter throws Error `closed`.
 /// @par Thread safety
-/// Not thread safe. Use only before Broker::start().
+/// Not thread safe.
 class Subscription : public JobOptionSetters<Subscription> {
 public:
+    /// Copies the handle. A move does the same, so no handle is ever empty.
+    Subscription(const Subscription&) = default;
+    /// Makes this handle refer to another subscription.
+    Subscription& operator=(const Subscription&) = default;
+
     /// Sets how many handlers run concurrently. Each worker has its own thread, which starts on
     /// demand and exits after at most one idle second. One worker may stay to poll.
     /// @param count At least 1. Default: 1.
-    Subscription& workers(std::size_t count) {
-        options_->workers = count;
-        options_->worker_pool.reset();
+    Subscription workers(std::size_t count) const {
+        editable().workers = count;
+        editable().worker_pool.reset();
         return *this;
     }
     /// Takes the workers from a pool that other subscriptions of this broker share, by priority or
@@ -83,10 +109,10 @@ public:
     ///
     /// @param pool All subscriptions that use its name must give the same count.
     /// @param share Default: an equal share.
-    Subscription& workers(const WorkerPool& pool, const PoolShare& share = {}) {
-        options_->workers = std::min(pool.workers, share.max_workers.value_or(pool.workers));
-        options_->worker_pool = pool;
-        options_->pool_share = share;
+    Subscription workers(const WorkerPool& pool, const PoolShare& share = {}) const {
+        editable().workers = std::min(pool.workers, share.max_workers.value_or(pool.workers));
+        editable().worker_pool = pool;
+        editable().pool_share = share;
         return *this;
     }
 
@@ -98,8 +124,8 @@ public:
     ///
     /// @param count At least 1. Default: workers(), plus prefetched jobs if handlers are
     ///   fast (up to 1,000 with leases, up to 100 with the other strategies on SQLite).
-    Subscription& max_in_flight(std::size_t count) {
-        options_->max_in_flight = count;
+    Subscription max_in_flight(std::size_t count) const {
+        editable().max_in_flight = count;
         return *this;
     }
 
@@ -114,8 +140,8 @@ public:
     /// as many as BrokerOptions::pool_size() allows.
     ///
     /// @param size At least 1. Default: 100.
-    Subscription& batch(std::size_t size) {
-        options_->batch = size;
+    Subscription batch(std::size_t size) const {
+        editable().batch = size;
         return *this;
     }
 
@@ -125,8 +151,8 @@ public:
     /// exceeds the limit if its jobs are larger than those before. A batch always has room for one job.
     ///
     /// @param size In bytes. Default: 64 MiB, and no limit for the first batch.
-    Subscription& batch_bytes(std::size_t size) {
-        options_->batch_bytes = size;
+    Subscription batch_bytes(std::size_t size) const {
+        editable().batch_bytes = size;
         return *this;
     }
 
@@ -136,8 +162,8 @@ public:
     /// a crash does not affect them. Requires a batch handler.
     ///
     /// @param max_wait At most 24 h. Default: 0, which runs whatever is due at once.
-    Subscription& batch_wait(std::chrono::milliseconds max_wait) {
-        options_->batch_wait = max_wait;
+    Subscription batch_wait(std::chrono::milliseconds max_wait) const {
+        editable().batch_wait = max_wait;
         return *this;
     }
 
@@ -146,8 +172,8 @@ public:
     /// A crash then repeats at most one finished job per worker, at the cost of one commit's
     /// latency per job. Default: off; strategies that prefetch commit outcomes in batches while the
     /// workers continue.
-    Subscription& sync_settle(bool on = true) {
-        options_->sync_settle = on;
+    Subscription sync_settle(bool on = true) const {
+        editable().sync_settle = on;
         return *this;
     }
 
@@ -158,42 +184,42 @@ public:
     /// only sets how long a frozen process keeps its slots of a concurrency limit.
     ///
     /// @param length At least 1 s. Default: BrokerOptions::lease (30 s).
-    Subscription& lease(std::chrono::milliseconds length) {
-        options_->lease = length;
+    Subscription lease(std::chrono::milliseconds length) const {
+        editable().lease = length;
         return *this;
     }
 
     /// Moves dead jobs elsewhere instead of marking them in place.
     /// @param destination A queue name, or a table name if there is no queue column. Default: none.
-    Subscription& dead_letter(std::string_view destination) {
-        options_->dead_letter = destination;
+    Subscription dead_letter(std::string_view destination) const {
+        editable().dead_letter = destination;
         return *this;
     }
 
     /// Deletes this queue's done jobs in the background once they ended `age` ago. Requires a
     /// table that keeps done jobs and records a time; see docs/guides/operations/retention.md.
     /// @param age 0 to 100 years. Default: they are never deleted.
-    Subscription& keep_done(std::chrono::milliseconds age) {
-        options_->keep_done = age;
+    Subscription keep_done(std::chrono::milliseconds age) const {
+        editable().keep_done = age;
         return *this;
     }
 
     /// Like keep_done(), for dead jobs, including cancelled ones. Cannot be combined with
     /// dead_letter(), Ordering::key or Ordering::queue.
-    Subscription& keep_dead(std::chrono::milliseconds age) {
-        options_->keep_dead = age;
+    Subscription keep_dead(std::chrono::milliseconds age) const {
+        editable().keep_dead = age;
         return *this;
     }
 
     /// Sets the maximum wait after a claim that found fewer jobs than it asked for.
     ///
-    /// Jitter shortens each wait by up to 25%. Without notifications, as on MySQL and MariaDB, the
-    /// wait drops to `interval / 16` after jobs were found and then doubles with each poll.
+    /// Jitter shortens each wait by up to 25%. Without notifications, as on MySQL and MariaDB, polls
+    /// come more often while jobs arrive; see docs/explanations/performance.md.
     /// The idle subscriptions of a broker share one poll for each table.
     ///
     /// @param interval At least 1 ms. Default: 1 s.
-    Subscription& poll_interval(std::chrono::milliseconds interval) {
-        options_->poll_interval = interval;
+    Subscription poll_interval(std::chrono::milliseconds interval) const {
+        editable().poll_interval = interval;
         return *this;
     }
 
@@ -205,9 +231,9 @@ public:
     ///
     /// @param policy Called on the worker's thread, or by Delivery::fail(). Not called if the
     ///   handler has settled or moved its delivery. If it throws, the default applies.
-    Subscription& on_failure(
-        std::function<Outcome(const std::exception&, const Delivery&)> policy) {
-        options_->on_failure = std::move(policy);
+    Subscription on_failure(
+        std::function<Outcome(const std::exception&, const Delivery&)> policy) const {
+        editable().on_failure = std::move(policy);
         return *this;
     }
 
@@ -219,9 +245,9 @@ public:
     /// @param check Called by the workers, possibly concurrently, before each claim.
     /// @param while_idle Also calls it before each poll, so that a failure shows before a job is due. The
     ///   subscription then sends polls of its own, instead of sharing one with the table's other queues.
-    Subscription& readiness_check(std::function<void()> check, bool while_idle = true) {
-        options_->checks_readiness_while_idle = check && while_idle;
-        options_->readiness_check = std::move(check);
+    Subscription readiness_check(std::function<void()> check, bool while_idle = true) const {
+        editable().checks_readiness_while_idle = check && while_idle;
+        editable().readiness_check = std::move(check);
         return *this;
     }
 
@@ -230,8 +256,8 @@ public:
     ///
     /// @param read Returns the text for Broker::health(), Admin::explain() and Admin::doctor(), or ""
     ///   if nothing fails. Called from any thread. It must neither block nor throw.
-    Subscription& destination_error(std::function<std::string()> read) {
-        options_->destination_error = std::move(read);
+    Subscription destination_error(std::function<std::string()> read) const {
+        editable().destination_error = std::move(read);
         return *this;
     }
 
@@ -240,8 +266,8 @@ public:
     /// By default the job is dead-lettered if dead_letter() is set or the table has a dead state,
     /// or else retried later if the table has `due_at`, or else reported and skipped for the
     /// longest backoff(). The default never deletes it.
-    Subscription& on_decode_error(Outcome outcome) {
-        options_->on_decode_error = outcome;
+    Subscription on_decode_error(Outcome outcome) const {
+        editable().on_decode_error = outcome;
         return *this;
     }
 
@@ -250,14 +276,14 @@ public:
     ///
     /// Jobs behind the dead head of a strict FIFO group, and kinds without a handler, are reported by
     /// a warning and not awaited.
-    Subscription& drain(bool on = true) {
-        options_->drain = on;
+    Subscription drain(bool on = true) const {
+        editable().drain = on;
         return *this;
     }
 
     /// Overrides Table::order() for this subscription, for tables whose queues differ in order.
-    Subscription& order(Ordering ordering) {
-        options_->order = ordering;
+    Subscription order(Ordering ordering) const {
+        editable().order = ordering;
         return *this;
     }
 
@@ -270,15 +296,15 @@ public:
     ///
     /// @param weights How many jobs or batches a key may start per turn, by the key's text: 1 to
     ///   1,000. Other keys have the weight 1. Not with order by key.
-    Subscription& fair(std::map<std::string, int> weights = {}) {
-        options_->fair = true;
-        options_->weights = std::move(weights);
+    Subscription fair(std::map<std::string, int> weights = {}) const {
+        editable().fair = true;
+        editable().weights = std::move(weights);
         return *this;
     }
 
     /// Replaces some of rowq's statements with your own. Default: none.
-    Subscription& sql(CustomSql custom) {
-        options_->custom = std::move(custom);
+    Subscription sql(CustomSql custom) const {
+        editable().custom = std::move(custom);
         return *this;
     }
 

@@ -5,8 +5,7 @@
 #include <rowq/detail/access.hpp>
 #include <rowq/detail/description.hpp>
 #include <rowq/error.hpp>
-#include <rowq/isolation.hpp>
-#include <rowq/ordering.hpp>
+#include <rowq/table_options.hpp>
 
 #include <string>
 #include <string_view>

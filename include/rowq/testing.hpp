@@ -7,6 +7,8 @@
 #include <rowq/delivery.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/detail/columns.hpp>
+#include <rowq/job_type.hpp>
+#include <rowq/publisher.hpp>
 #include <rowq/table.hpp>
 #include <rowq/tx.hpp>
 
@@ -23,7 +25,7 @@ namespace detail::testing {
 class Simulation;
 }
 
-/// A temporary database that the destructor deletes. Destroy its brokers first. Thread safe.
+/// A temporary database, which is deleted with the last of its copies and TestBrokers. Thread safe.
 ///
 /// It has a time of its own, which runs like the real time and which TestBroker can move forward. All brokers
 /// of this process that use url() follow that time, and their backoffs have no jitter.
@@ -40,19 +42,13 @@ public:
     ///   behaves like the default constructor.
     /// @throws Error `connect`, `missing_driver` or `database`.
     explicit TestDatabase(std::string_view url);
-    /// Deletes the database and everything in it.
-    ~TestDatabase();
-    /// Transfers ownership of the database.
-    TestDatabase(TestDatabase&&) noexcept;
-    /// Deletes this database, then takes over the other.
-    TestDatabase& operator=(TestDatabase&&) noexcept;
 
     /// Returns the connection URL, for a Broker or your own migration tool.
     [[nodiscard]] const std::string& url() const noexcept;
 
     /// Runs and commits one statement. See Tx::run() for parameters, results and errors.
     template <class... Values>
-    Rows run(std::string_view sql, const Values&... values) {
+    Rows run(std::string_view sql, const Values&... values) const {
         return detail::Access::make<Rows>(
             run_with(std::string(sql), detail::parameters(values...)));
     }
@@ -60,10 +56,11 @@ public:
 private:
     friend class TestBroker;
     [[nodiscard]] const std::shared_ptr<detail::testing::Simulation>& simulation() const noexcept;
-    [[nodiscard]] detail::StatementResult run_with(std::string sql, std::vector<Value> parameters);
+    [[nodiscard]] detail::StatementResult run_with(
+        std::string sql, std::vector<Value> parameters) const;
 
     struct State;
-    std::unique_ptr<State> state_;
+    std::shared_ptr<State> state_;
 };
 
 /// A recorded handler call for one job. A batch produces one record per job.
@@ -78,6 +75,7 @@ struct HandlerCall {
     std::vector<Value> columns;
     std::optional<Outcome> outcome; ///< empty if the job is still unsettled or was released
     std::string error;              ///< the handler's exception or the decode error, if any
+    std::string kind;               ///< empty if the job has none
 
     /// Decodes the payload with DefaultCodec<T>. A view is valid as long as this HandlerCall.
     /// @throws std::exception if decoding fails.
@@ -93,6 +91,16 @@ struct HandlerCall {
     }
 };
 
+/// A job that TestBroker::queued() has found.
+template <class T>
+struct QueuedJob {
+    Id id;             ///< the job's id
+    T job;             ///< the decoded payload
+    std::string queue; ///< empty if the table has no queue column
+    std::optional<Timestamp>
+        due_at; ///< by TestBroker::now(); empty if the job waits for something else
+};
+
 /// A Broker that lets a test inspect handler calls, skip time and wait for jobs to finish.
 ///
 /// The calls that wait or skip time cover all running TestBrokers of the database. Make them from one thread,
@@ -104,7 +112,7 @@ struct HandlerCall {
 /// A job is replayed after each of its steps, so that a handler that breaks the rules of Workflow fails its test.
 class ROWQ_API TestBroker : public Broker {
 public:
-    /// Creates a broker on `database`, which must outlive it.
+    /// Creates a broker on `database`, and keeps that from being deleted.
     /// @param options The skipped time is added to its clock. Its observer still receives every event.
     /// @throws Error `invalid_config` if the options use `database_clock`.
     explicit TestBroker(const TestDatabase& database, BrokerOptions options = {});
@@ -151,9 +159,53 @@ public:
     /// Returns the calls of one subscription.
     /// @param subscription The queue name, or the table name if there is no queue column.
     [[nodiscard]] std::vector<HandlerCall> calls(std::string_view subscription) const;
+    /// Returns the calls for the kind that T declares.
+    template <class T>
+    [[nodiscard]] std::vector<HandlerCall> calls() const {
+        auto found = calls();
+        if constexpr (detail::check_declared<T>())
+            std::erase_if(
+                found, [](const HandlerCall& call) { return call.kind != job_type<T>.kind; });
+        return found;
+    }
+
+    /// Returns the unfinished jobs of the kind that T declares, in the order of their ids. The broker need not be
+    /// started. It reads the table, so it misses the pushes that were rolled back or are not committed yet.
+    /// @throws Error if the database fails; or what DefaultCodec<T> throws.
+    template <class T>
+    [[nodiscard]] std::vector<QueuedJob<T>> queued(const AnyTable& table) {
+        std::vector<QueuedJob<T>> jobs;
+        if constexpr (detail::check_declared<T>()) {
+            for (auto& [id, payload, queue, due_at] : queued_payloads(table, job_type<T>.kind))
+                jobs.push_back(
+                    {std::move(id), DefaultCodec<T>{}.decode(payload), std::move(queue), due_at});
+        }
+        return jobs;
+    }
+
+    /// Pushes one job, makes one attempt at it with `handler`, and returns that call. No other job runs, so the
+    /// jobs that the handler pushes stay queued(). Its Tx, its steps and its result work as in production.
+    ///
+    /// This broker stays unstarted, and its subscriptions and calls() are not involved.
+    ///
+    /// @param handler As for Broker::subscribe().
+    /// @param options Must name the queue if T has no JobType and the table has a queue column.
+    /// @throws Error `invalid_config` if this broker is running; otherwise as Publisher::push() and Broker::run_job().
+    template <TableDescription TableType, class F, class T>
+    HandlerCall run_handler(
+        const TableType& table, F handler, const T& job, const PushOptions& options = {}) {
+        TestBroker single = for_one_job();
+        single.subscribe(table, options.queue, std::move(handler));
+        return single.run_once(Publisher<T>(single, table).push(job, options).id);
+    }
 
 private:
     class Recorder;
+    [[nodiscard]] std::vector<QueuedJob<std::string>> queued_payloads(
+        const AnyTable& table, std::string_view kind);
+    [[nodiscard]] TestBroker for_one_job() const;
+    [[nodiscard]] HandlerCall run_once(const Id& job);
+
     TestBroker(
         const TestDatabase& database, BrokerOptions options, std::shared_ptr<Recorder> recorder);
 

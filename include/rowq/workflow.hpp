@@ -7,6 +7,7 @@
 #include <rowq/delivery.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/push_options.hpp>
+#include <rowq/session.hpp>
 #include <rowq/step.hpp>
 #include <rowq/tx.hpp>
 
@@ -24,7 +25,7 @@
 namespace rowq {
 
 class Broker;
-class ClientSession;
+class StepCall;
 
 namespace detail::workflow {
 class Run;
@@ -249,19 +250,22 @@ public:
     /// True once a call has thrown Suspended. Every later step or wait throws it again.
     [[nodiscard]] bool suspended() const;
 
-    /// For language bindings: like step(), but the caller does the work.
+    /// @cond
+    // For language bindings, and outside the compatibility promise; see <rowq/internal/step_call.hpp>.
+    // Like step(), but the caller does the work.
     [[nodiscard]] StepCall begin_step(std::string_view name, const StepOptions& options = {}) const;
-    /// For language bindings: like parallel(), but the caller does the work, and bounds its concurrency.
+    // Like parallel(), but the caller does the work, and bounds its concurrency.
     [[nodiscard]] StepCall begin_parallel(
         std::string_view name, const std::vector<std::string>& steps,
         const StepOptions& options = {}) const;
-    /// For language bindings: makes every later step and wait throw Interrupted, as a shutdown does.
+    // Makes every later step and wait throw Interrupted, as a shutdown does.
     void halt() const;
-    /// For language bindings: makes them throw `failure`, which fails the job whatever its handler does.
+    // Makes them throw `failure`, which fails the job whatever its handler does.
     void halt(const JobFailure& failure) const;
-    /// For language bindings: ends the handler's calls, and throws whatever would override an ack.
-    /// Sends no statement.
+    // Ends the handler's calls, and throws whatever would override an ack.
+    // Sends no statement.
     void close() const;
+    /// @endcond
 
 private:
     [[nodiscard]] std::string run_step(
@@ -277,10 +281,10 @@ private:
 /// Reads results, sends events and signals, and opens and closes the job groups of one table.
 ///
 /// Every function can throw Error: `schema` without the control tables, `invalid_config` for a bad
-/// name, and the errors of the database. What takes a Tx or a session commits with it.
+/// name, and the errors of the database. What takes a Session commits with it.
 ///
 /// @par Lifetime
-/// The broker need not be started. After it is destroyed, calls throw `closed`.
+/// A handle: copies are cheap and share their state. The broker need not be started. After it is destroyed, calls throw `closed`.
 /// @par Thread safety
 /// Safe to use from any thread.
 class ROWQ_API WorkflowClient {
@@ -310,13 +314,9 @@ public:
     bool send_event(
         std::string_view name, std::string_view value = {},
         std::optional<std::chrono::milliseconds> keep = {}) const;
-    /// Sends an event in a handler's or a step's transaction.
+    /// Sends an event in your own transaction, or in a handler's.
     bool send_event(
-        Tx& tx, std::string_view name, std::string_view value = {},
-        std::optional<std::chrono::milliseconds> keep = {}) const;
-    /// Sends an event in the transaction of your own database client.
-    bool send_event(
-        ClientSession& session, std::string_view name, std::string_view value = {},
+        Session session, std::string_view name, std::string_view value = {},
         std::optional<std::chrono::milliseconds> keep = {}) const;
 
     /// Sends a message to one job. Signals with the same name queue in the order of their sending, each is
@@ -324,27 +324,19 @@ public:
     /// @param value At most max_value_bytes.
     /// @throws Error `not_found` if the job is done, or is not in the table.
     void send_signal(const Id& job, std::string_view name, std::string_view value = {}) const;
-    /// Sends a signal in a handler's or a step's transaction.
+    /// Sends a signal in your own transaction, or in a handler's.
     void send_signal(
-        Tx& tx, const Id& job, std::string_view name, std::string_view value = {}) const;
-    /// Sends a signal in the transaction of your own database client.
-    void send_signal(
-        ClientSession& session, const Id& job, std::string_view name,
-        std::string_view value = {}) const;
+        Session session, const Id& job, std::string_view name, std::string_view value = {}) const;
 
     /// Creates an empty job group, unless it exists. Pushing a member does that too.
     void open_job_group(std::string_view name) const;
-    /// Creates a job group in a handler's or a step's transaction.
-    void open_job_group(Tx& tx, std::string_view name) const;
-    /// Creates a job group in the transaction of your own database client.
-    void open_job_group(ClientSession& session, std::string_view name) const;
+    /// Creates a job group in your own transaction, or in a handler's.
+    void open_job_group(Session session, std::string_view name) const;
     /// Lets a job group complete once its members have ended. Waits for open transactions that have
     /// pushed members. @throws Error `not_found` if there is no such job group.
     void close_job_group(std::string_view name) const;
-    /// Closes a job group in a handler's or a step's transaction.
-    void close_job_group(Tx& tx, std::string_view name) const;
-    /// Closes a job group in the transaction of your own database client.
-    void close_job_group(ClientSession& session, std::string_view name) const;
+    /// Closes a job group in your own transaction, or in a handler's.
+    void close_job_group(Session session, std::string_view name) const;
     /// Returns a job group's counts, after waiting up to `timeout` for it to be complete.
     /// @throws Error `not_found` if there is no such group, or it has expired.
     [[nodiscard]] JobGroupStatus job_group(

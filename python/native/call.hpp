@@ -6,6 +6,8 @@
 
 #include "worker.hpp"
 
+#include <rowq/internal/step_call.hpp>
+
 namespace rowq::python {
 
 // The job must outlive it. Thread safe, and throws, like Workflow and StepCall.

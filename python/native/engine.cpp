@@ -2,6 +2,7 @@
 
 #include <rowq/config.hpp>
 #include <rowq/control.hpp>
+#include <rowq/internal/table_setup.hpp>
 
 #include <thread>
 
@@ -132,11 +133,10 @@ void Engine::leave_pool_of(const Broker& worker) {
         std::this_thread::sleep_for(5ms);
 }
 
-Publisher<std::string>& Engine::publisher(Clients& of, const std::string& queue) {
+Publisher<std::string> Engine::publisher(Clients& of) {
     const std::lock_guard lock(mutex_);
-    return of.publishers
-        .try_emplace(queue, of.broker != nullptr ? *of.broker : *broker_, table_, queue)
-        .first->second;
+    if (!of.publisher) of.publisher.emplace(of.broker != nullptr ? *of.broker : *broker_, table_);
+    return *of.publisher;
 }
 
 std::optional<Timestamp> Engine::end_of_next_delay(Timestamp now) const {

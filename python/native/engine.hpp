@@ -5,10 +5,13 @@
 
 #include <rowq/admin.hpp>
 #include <rowq/config.hpp>
+#include <rowq/control.hpp>
+#include <rowq/json.hpp>
 #include <rowq/log.hpp>
 #include <rowq/metrics.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/testing.hpp>
+#include <rowq/workflow.hpp>
 
 #include <map>
 #include <mutex>
@@ -34,12 +37,7 @@ private:
     std::size_t dropped_ = 0;
 };
 
-// The jobs of one push. With unique keys, all have the queue and the options of the first.
-struct Push {
-    std::vector<NewJob<std::string>> jobs;
-    std::vector<std::string> unique_keys;
-    UniqueOptions unique;
-};
+using Push = std::vector<NewJob<std::string>>;
 
 // The connections of one process to one job table. Thread safe once open() has returned.
 class Engine : public std::enable_shared_from_this<Engine> {
@@ -59,20 +57,14 @@ public:
     PushResult push_again(const Id& job) { return rowq::push_again(*broker_, table_, job); }
 
     // `session` is nothing, a Tx or a ClientSession.
-    template <class... Session>
-    std::vector<PushResult> push(const Push& all, Session&... session) {
-        if (all.jobs.empty()) return {};
+    template <class... Connection>
+    std::vector<PushResult> push(const Push& jobs, Connection&... session) {
+        if (jobs.empty()) return {};
         const auto used = clients();
-        auto& to = publisher(*used, all.jobs.front().queue);
-        if (all.unique_keys.empty()) {
-            std::vector<PushResult> results;
-            for (auto& id : to.push_many(session..., std::span(all.jobs))) results.push_back({id});
-            return results;
-        }
-        std::vector<UniqueJob<std::string>> keyed;
-        for (const auto& one : all.jobs)
-            keyed.push_back({all.unique_keys.at(keyed.size()), one.job});
-        return to.push_many_unique(session..., keyed, all.unique);
+        const auto all = publisher(*used).push_many(session..., jobs);
+        std::vector<PushResult> results;
+        for (std::size_t i = 0; i < jobs.size(); ++i) results.push_back(all.at(i));
+        return results;
     }
 
     [[nodiscard]] const std::string& url() const noexcept { return url_; }
@@ -109,14 +101,14 @@ private:
         Clients(Broker& used, const AnyTable& table)
             : broker(&used), admin(used, table), workflows(used, table) {}
         Broker*
-            broker; // null once it may be gone; guarded by the engine's mutex, as are the publishers
+            broker; // null once it may be gone; guarded by the engine's mutex, as is the publisher
         Admin admin;
         WorkflowClient workflows;
-        std::map<std::string, Publisher<std::string>> publishers;
+        std::optional<Publisher<std::string>> publisher;
     };
 
     [[nodiscard]] std::shared_ptr<Clients> clients() const;
-    [[nodiscard]] Publisher<std::string>& publisher(Clients& of, const std::string& queue);
+    [[nodiscard]] Publisher<std::string> publisher(Clients& of);
     [[nodiscard]] bool has_server() const { return !test_broker_ && !url_.starts_with("sqlite:"); }
 
     std::string url_;

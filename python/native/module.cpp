@@ -2,11 +2,12 @@
 #include "call.hpp"
 #include "thread_interrupts.hpp"
 
-#include <rowq/database.hpp>
+#include <rowq/internal/database.hpp>
+#include <rowq/internal/step_call.hpp>
+#include <rowq/internal/text.hpp>
 #include <rowq/json.hpp>
 #include <rowq/native/sqlite.hpp>
 #include <rowq/schedule.hpp>
-#include <rowq/text.hpp>
 #include <rowq/version.hpp>
 
 #include <nanobind/nanobind.h>
@@ -22,6 +23,24 @@
 #include <future>
 
 namespace nb = nanobind;
+
+// An id is an int or a str.
+template <>
+struct nanobind::detail::type_caster<rowq::Id> {
+    using Either = std::variant<std::int64_t, std::string>;
+    NB_TYPE_CASTER(rowq::Id, const_name("int | str"))
+
+    bool from_python(handle source, std::uint8_t flags, cleanup_list* cleanup) noexcept {
+        make_caster<Either> either;
+        if (!either.from_python(source, flags, cleanup)) return false;
+        value = std::visit([](auto& one) { return rowq::Id(std::move(one)); }, either.value);
+        return true;
+    }
+    static handle from_cpp(const rowq::Id& id, rv_policy policy, cleanup_list* cleanup) noexcept {
+        return make_caster<Either>::from_cpp(
+            id.is_integer() ? Either(id.integer()) : Either(to_string(id)), policy, cleanup);
+    }
+};
 
 namespace rowq::python { namespace {
 
@@ -194,8 +213,8 @@ Push read_push(const nb::list& jobs) {
     Push push;
     for (const auto item : jobs) {
         const Fields read(item);
-        auto& [payload, options, queue] = push.jobs.emplace_back();
-        read("payload", payload)("queue", queue)("kind", options.kind)(
+        auto& [payload, options] = push.emplace_back();
+        read("payload", payload)("queue", options.queue)("kind", options.kind)(
             "priority", options.priority);
         read("delay", options.delay)("due_at", options.due_at)(
             "partition_key", options.partition_key);
@@ -204,15 +223,13 @@ Push read_push(const nb::list& jobs) {
         read("after_job_group", options.after_job_group)("run_anyway", options.run_anyway)(
             "expires", options.expires);
         if (const auto headers = read.find<std::string>("headers")) options.headers = *headers;
-        const auto key = read.find<std::string>("unique_key");
-        if (!key) continue;
-        push.unique_keys.push_back(*key);
+        read("unique_key", options.unique_key);
+        if (!options.unique_key) continue;
+        read("unique_window", options.unique_window);
         const auto rule = read.find<std::string>("on_conflict");
-        push.unique = {
-            rule == "replace"  ? OnConflict::replace
-            : rule == "follow" ? OnConflict::follow
-                               : OnConflict::keep,
-            read.find<Microseconds>("unique_window").value_or(Microseconds()), options};
+        options.on_conflict = rule == "replace"  ? OnConflict::replace
+                              : rule == "follow" ? OnConflict::follow
+                                                 : OnConflict::keep;
     }
     return push;
 }

@@ -8,14 +8,14 @@ namespace {
 
 // Returns nothing if the event does not end a run, and "" if no hook can be about it.
 std::optional<std::string_view> outcome_of(const Event& event) {
-    using enum Event::Kind;
-    if (event.kind == lost || event.kind == released) return "";
-    if (event.kind != settled) return std::nullopt;
-    switch (event.outcome.value_or(drop()).kind()) {
-    case Outcome::Kind::ack: return "succeeded";
-    case Outcome::Kind::retry:
-    case Outcome::Kind::retry_after: return "failed";
-    case Outcome::Kind::dead_letter: return "dead";
+    using enum Event::Type;
+    if (event.type == lost || event.type == released) return "";
+    if (event.type != settled) return std::nullopt;
+    switch (event.outcome.value_or(drop()).type()) {
+    case Outcome::Type::ack: return "succeeded";
+    case Outcome::Type::retry:
+    case Outcome::Type::retry_after: return "failed";
+    case Outcome::Type::dead_letter: return "dead";
     default: return "";
     }
 }
@@ -25,7 +25,7 @@ std::optional<std::string_view> outcome_of(const Event& event) {
 std::string OutcomeNotices::Notice::json() const {
     nlohmann::json all{{"attempt", attempt}, {"kind", kind},   {"queue", queue},
                        {"payload", payload}, {"error", error}, {"outcome", outcome}};
-    std::visit([&](const auto& value) { all["id"] = value; }, id);
+    all["id"] = id;
     return all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
@@ -50,7 +50,7 @@ void OutcomeNotices::on(const Event& event) noexcept {
     if (event.job_id == nullptr) return;
     const auto watched = watched_.find(event.job_kind);
     const auto outcome = outcome_of(event);
-    if (watched == watched_.end() || (!outcome && event.kind != Event::Kind::failed)) return;
+    if (watched == watched_.end() || (!outcome && event.type != Event::Type::failed)) return;
     const std::lock_guard lock(mutex_);
     const auto run = unsettled_.try_emplace({*event.job_id, event.attempt}).first;
     if (!outcome) {
@@ -98,7 +98,7 @@ std::vector<NewJob<std::string>> OutcomeNotices::close() {
     changed_.notify_all();
     for (const auto& notice : queue_) {
         if (!notice.outcome.empty())
-            jobs.push_back({notice.json(), {.kind = hook_kind}, notice.queue});
+            jobs.push_back({notice.json(), {.queue = notice.queue, .kind = hook_kind}});
     }
     return jobs;
 }

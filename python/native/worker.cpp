@@ -425,7 +425,7 @@ void Worker::hand_over_notices() try {
     for (auto& job : jobs) {
         if (orders_by_key(engine_->table().order())) job.options.partition_key = hook_kind;
     }
-    engine_->push({std::move(jobs), {}, {}});
+    engine_->push(jobs);
 } catch (const Error& error) {
     engine_->log->add(
         {LogLevel::error, std::string("some hooks will not be called: ") + error.what()});

@@ -11,6 +11,7 @@
 #include "worker_plan.hpp"
 
 #include <rowq/failure.hpp>
+#include <rowq/internal/step_call.hpp>
 
 #include <pthread.h>
 #include <unistd.h>

@@ -2,7 +2,7 @@
 #include "cli/program_fixture.hpp"
 #include "duration.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <nlohmann/json.hpp>
 

@@ -56,7 +56,7 @@ TEST_P(StandardTable, is_shared_with_the_cli_without_further_steps) {
     EXPECT_EQ(shell("rowq work --drain --poll-interval 20ms --exec cat"), "from C++");
     shell("rowq pause && rowq resume && rowq init && rowq push 'from the CLI'");
     EXPECT_EQ(drain(standard_table()), "from the CLI");
-    EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "index"));
+    EXPECT_FALSE(recorder->has_said(Event::Type::warning, "index"));
 }
 
 TEST_P(StandardTable, has_the_variants_of_init) {
@@ -98,7 +98,7 @@ TEST_P(StandardTable, does_not_share_its_default_lock_key_with_another_table) {
         worker.subscribe(
             standard_table(options), "default", [&](const std::string&) { gate.wait(); });
     worker.start();
-    EXPECT_TRUE(eventually([&] { return recorder->count(Event::Kind::started) == 2; }));
+    EXPECT_TRUE(eventually([&] { return recorder->count(Event::Type::started) == 2; }));
     EXPECT_EQ(find_registration(worker, "second").value().lock_key, own_key("second"));
     EXPECT_EQ(Admin(worker, standard_table(first)).cancel(1, {}), CancelResult::requested);
     gate.open();
@@ -131,8 +131,8 @@ TEST_P(StandardTable, is_created_by_several_brokers_at_once) {
         all.push_back(std::async(std::launch::async, [&] {
             auto own = broker();
             ready.arrive_and_wait();
-            const auto table =
-                create_standard_table(own, {.trigger = true}, std::chrono::minutes(1));
+            const auto table = create_standard_table(
+                own, {.trigger = true, .lock_timeout = std::chrono::minutes(1)});
             Publisher<std::string>(own, table, "default").push("x");
         }));
     }

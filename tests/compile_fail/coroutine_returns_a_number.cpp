@@ -5,6 +5,7 @@
 #endif
 
 #include <rowq/asio.hpp>
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 
 #include <string>

@@ -1,4 +1,5 @@
 // expect: a handler must return void or a rowq::Outcome ... delivery.set_result(value)
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 
 #include <string>

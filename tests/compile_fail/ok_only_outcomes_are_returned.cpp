@@ -1,4 +1,5 @@
 // Further return types that a handler must not have. A file for each would only take longer.
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 
 #include <future>
@@ -9,6 +10,6 @@
 template <class... T>
 constexpr bool are_refused = (!rowq::detail::is_void_or_outcome<T> && ...);
 
-static_assert(are_refused<bool, double, const char*, std::error_code, rowq::Outcome::Kind>);
+static_assert(are_refused<bool, double, const char*, std::error_code, rowq::Outcome::Type>);
 static_assert(are_refused<std::optional<rowq::Outcome>, std::vector<rowq::Outcome>>);
 static_assert(are_refused<std::future<void>, std::future<rowq::Outcome>, nlohmann::json>);

@@ -3,7 +3,7 @@
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -77,9 +77,7 @@ protected:
         } while (!query.cursor.empty());
         return jobs;
     }
-    static std::int64_t number_of(const JobInfo& job) {
-        return std::get<std::int64_t>(job.id.value());
-    }
+    static std::int64_t number_of(const JobInfo& job) { return job.id.value().integer(); }
     // Returns the sorted ids, such as "1 4".
     static std::string listed(const Admin& admin, JobFilter filter, std::size_t limit = 100) {
         std::vector<std::int64_t> ids;
@@ -475,7 +473,7 @@ TEST_P(AdminBesideWorkers, a_move_skips_a_running_job_that_no_heartbeat_shows) {
     Broker silent(database().url(), options().use_control_tables(false));
     silent.subscribe(work(), "q", [&](const std::string&) { gate.wait(); });
     silent.start();
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 1));
+    EXPECT_TRUE(eventually_reported(Event::Type::started, 1));
     EXPECT_EQ(admin(work()).move({}, "other"), 0);
     gate.open();
 }
@@ -490,7 +488,7 @@ TEST_P(AdminJobs, drops_are_not_counted_as_successes) {
             return job.id() == Id(1) ? ack() : drop();
         });
         worker.start();
-        ASSERT_TRUE(eventually_reported(Event::Kind::settled, 3));
+        ASSERT_TRUE(eventually_reported(Event::Type::settled, 3));
     }
     Activity sum;
     for (const auto& minute : admin(work()).activity()) {
@@ -508,7 +506,7 @@ TEST_P(AdminJobs, retention_of_dead_jobs_includes_cancelled_ones) {
     Broker worker = broker();
     worker.subscribe(work(), "q", [](const std::string&) {}).keep_dead(1h);
     worker.start();
-    EXPECT_TRUE(eventually_reported(Event::Kind::pruned, 1));
+    EXPECT_TRUE(eventually_reported(Event::Type::pruned, 1));
 }
 
 TEST_P(AdminBesideWorkers, shows_running_jobs_and_leaves_them_alone) {

@@ -50,7 +50,7 @@ TEST_P(Advisory, rows_of_a_key_run_one_at_a_time) {
                 running.enter(account);
                 {
                     const std::lock_guard lock(mutex);
-                    order[account].push_back(std::get<std::int64_t>(delivery.id()));
+                    order[account].push_back(delivery.id().integer());
                 }
                 std::this_thread::yield();
                 running.leave(account);
@@ -58,7 +58,7 @@ TEST_P(Advisory, rows_of_a_key_run_one_at_a_time) {
         .workers(6)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, rows)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, rows)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(running.max_per_key, 1);
     for (const auto& [account, ids] : order) EXPECT_EQ(ids.size(), 20U) << account;
@@ -74,9 +74,9 @@ TEST_P(Advisory, jobs_with_different_keys_run_concurrently) {
         .workers(4)
         .poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Type::started, 4)) << recorder->troubles();
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 4));
 }
 
 TEST_P(Advisory, a_locked_key_is_skipped_however_many_jobs_share_it) {
@@ -93,8 +93,8 @@ TEST_P(Advisory, a_locked_key_is_skipped_however_many_jobs_share_it) {
         .workers(2)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
-    EXPECT_EQ(recorder->all(Event::Kind::settled).front().row, "151");
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
+    EXPECT_EQ(recorder->all(Event::Type::settled).front().row, "151");
     EXPECT_EQ(count("attempt = 2"), 1) << "no row of the held key was taken";
     gate.open();
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
@@ -111,15 +111,15 @@ TEST_P(Advisory, a_key_belongs_to_the_database_not_to_a_table) {
     other.subscribe(describe(strategy(), {}, "transfers"), "q", [](const std::string&) {})
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     insert(session(), {.id = 1, .account = "7"}, "transfers");
     insert(session(), {.id = 2, .account = "8"}, "transfers");
     other.start();
-    ASSERT_TRUE(eventually([&] { return other_told->settled(Outcome::Kind::ack) == 1; }));
-    EXPECT_EQ(other_told->all(Event::Kind::settled).front().row, "2");
+    ASSERT_TRUE(eventually([&] { return other_told->settled(Outcome::Type::ack) == 1; }));
+    EXPECT_EQ(other_told->all(Event::Type::settled).front().row, "2");
     EXPECT_EQ(session().one("SELECT attempt FROM transfers"), "1");
     gate.open();
-    EXPECT_TRUE(eventually([&] { return other_told->settled(Outcome::Kind::ack) == 2; }));
+    EXPECT_TRUE(eventually([&] { return other_told->settled(Outcome::Type::ack) == 2; }));
 }
 
 TEST_P(Advisory, a_null_in_a_key_reads_as_empty_text) {
@@ -140,7 +140,7 @@ TEST_P(Advisory, a_null_in_a_key_reads_as_empty_text) {
         .workers(3)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
     EXPECT_EQ(running.max_per_key, 1);
 }
 
@@ -150,7 +150,7 @@ TEST_P(Advisory, counts_the_attempt_at_the_claim_and_leaves_no_transaction_open)
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     EXPECT_EQ(session().one("SELECT attempt FROM jobs"), "2");
     if (postgres()) {
         EXPECT_EQ(
@@ -159,7 +159,7 @@ TEST_P(Advisory, counts_the_attempt_at_the_claim_and_leaves_no_transaction_open)
             0);
     }
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
 }
 
 using AdvisoryOnPostgres = Advisory;
@@ -176,14 +176,14 @@ TEST_P(AdvisoryOnPostgres, locks_one_key_for_one_row_whatever_the_backlog) {
     broker.subscribe(jobs({.processed_at = true}), "q", [&](const std::string&) { gate.wait(); })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     const std::string locks = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND "
                               "database = (SELECT oid FROM pg_database WHERE datname = "
                               "current_database())";
     EXPECT_EQ(session().number(locks), 1);
-    EXPECT_EQ(recorder->all(Event::Kind::started).front().row, "1");
+    EXPECT_EQ(recorder->all(Event::Type::started).front().row, "1");
     gate.open();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 200)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 200)) << recorder->troubles();
     EXPECT_TRUE(eventually([&] { return session().number(locks) == 0; })) << "a key is still held";
 }
 
@@ -208,7 +208,7 @@ TEST_P(
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     const std::string holders =
         of("pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory')", "",
            "id = IS_USED_LOCK(CONCAT(DATABASE(), '.accounts-a'))");
@@ -217,8 +217,8 @@ TEST_P(
     ASSERT_TRUE(eventually([&] { return !recorder->errors(ErrorCode::lock_lost).empty(); }))
         << recorder->troubles();
     EXPECT_EQ(recorder->errors(ErrorCode::lock_lost).front().row, "1");
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
-    const auto started = recorder->all(Event::Kind::started);
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
+    const auto started = recorder->all(Event::Type::started);
     ASSERT_EQ(started.size(), 2U);
     EXPECT_EQ(started[1].attempt, 2);
     EXPECT_EQ(count(), 0);
@@ -238,12 +238,12 @@ TEST_P(AdvisoryOnServers, a_failed_claim_does_not_undo_the_preceding_settlement)
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     ASSERT_TRUE(eventually([&] { return !recorder->errors(ErrorCode::database).empty(); }));
     EXPECT_EQ(session().column("SELECT id FROM jobs"), std::vector<std::string>{"2"});
     session().run(of("DROP TRIGGER refuse ON jobs", "", "DROP TRIGGER refuse"));
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::started), 2U);
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::started), 2U);
 }
 
 TEST_P(Advisory, a_table_without_an_attempt_column_runs_each_row_once) {
@@ -263,7 +263,7 @@ TEST_P(Advisory, a_table_without_an_attempt_column_runs_each_row_once) {
         .workers(6)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, static_cast<std::size_t>(rows)))
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, static_cast<std::size_t>(rows)))
         << recorder->troubles();
     broker.stop();
     EXPECT_EQ(runs.size(), static_cast<std::size_t>(rows));

@@ -39,7 +39,7 @@ TEST_P(Attempts, exhausted_job_moves_to_the_dead_letter_queue) {
         .max_attempts(3)
         .dead_letter("failed");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(attempts, (std::vector<int>{1, 2, 3}));
     EXPECT_EQ(
@@ -57,10 +57,10 @@ TEST_P(Attempts, limit_of_one_dead_letters_on_the_first_failure) {
         .max_attempts(1)
         .dead_letter("failed");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter));
     EXPECT_EQ(count("queue = 'failed'"), 1);
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
-    const auto failed = recorder->all(Event::Kind::failed);
+    EXPECT_EQ(recorder->count(Event::Type::started), 1U);
+    const auto failed = recorder->all(Event::Type::failed);
     ASSERT_EQ(failed.size(), 1U);
     EXPECT_EQ(failed[0].outcome, dead_letter());
 }
@@ -73,7 +73,7 @@ TEST_P(Attempts, last_attempt_can_be_acked) {
         .max_attempts(3)
         .dead_letter("failed");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(count(), 0);
 }
 
@@ -86,8 +86,8 @@ TEST_P(Attempts, are_counted_for_rows_that_do_not_decode) {
         .dead_letter("failed")
         .on_decode_error(retry());
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::undecodable), 2U);
+    ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::undecodable), 2U);
     EXPECT_EQ(count("queue = 'failed'"), 1);
 }
 
@@ -107,14 +107,14 @@ TEST_P(AttemptsSpentByClaims, job_over_max_attempts_is_dead_lettered_without_run
         .max_attempts(2)
         .dead_letter("failed");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter)) << recorder->troubles();
     EXPECT_EQ(count("queue = 'failed' AND id = 1 AND attempt = 4"), 1)
         << "its last delivery reported 3";
-    const auto started = recorder->all(Event::Kind::started);
+    const auto started = recorder->all(Event::Type::started);
     ASSERT_EQ(started.size(), 1U);
     EXPECT_EQ(started[0].row, "2");
-    EXPECT_TRUE(recorder->has_said(Event::Kind::failed, "max_attempts")) << recorder->troubles();
+    EXPECT_TRUE(recorder->has_said(Event::Type::failed, "max_attempts")) << recorder->troubles();
 }
 
 TEST_P(Attempts, handler_can_dead_letter_before_max_attempts) {
@@ -125,7 +125,7 @@ TEST_P(Attempts, handler_can_dead_letter_before_max_attempts) {
         .max_attempts(9)
         .dead_letter("failed");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter));
     EXPECT_EQ(count("queue = 'failed' AND locked_until IS NULL"), 1);
 }
 
@@ -140,7 +140,7 @@ TEST_P(Attempts, dead_letter_without_a_destination_is_an_error_and_a_retry) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     ASSERT_EQ(recorder->errors(ErrorCode::invalid_config).size(), 1U);
     EXPECT_EQ(recorder->errors(ErrorCode::invalid_config).front().row, "1");
 }
@@ -156,7 +156,7 @@ TEST_P(Attempts, exhausted_job_moves_to_a_table_when_there_is_no_queue_column) {
         .max_attempts(2)
         .dead_letter("dead_letters");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter, 2)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(count(), 0);
     EXPECT_EQ(content("dead_letters"), before);
@@ -179,9 +179,9 @@ TEST_P(Attempts, a_dead_letter_that_cannot_be_written_moves_nothing) {
         .max_attempts(5)
         .dead_letter("dead_letters");
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::error)) << recorder->troubles();
     broker.stop();
-    EXPECT_EQ(recorder->all(Event::Kind::error).front().row, "1");
+    EXPECT_EQ(recorder->all(Event::Type::error).front().row, "1");
     EXPECT_EQ(count("payload = '\"keep\"'"), 1);
     EXPECT_EQ(session().number("SELECT count(*) FROM dead_letters"), 1);
 }
@@ -201,7 +201,7 @@ TEST_P(Attempts, saturate_at_int_max_without_blocking_the_queue) {
             })
         .poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     EXPECT_EQ(recorder->troubles(), "");
 }
 

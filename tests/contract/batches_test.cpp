@@ -89,7 +89,7 @@ TEST_P(Batches, bring_rows_in_claim_order_up_to_their_size) {
         .batch(3)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 7)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 7)) << recorder->troubles();
     EXPECT_EQ(
         seen->batches,
         (std::vector<std::vector<std::string>>{{"1", "2", "3"}, {"4", "5", "6"}, {"7"}}));
@@ -113,15 +113,15 @@ TEST_P(Batches, settle_each_row_by_its_own_outcome) {
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually([&] { return seen->rows() >= 7; })) << recorder->troubles();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
     EXPECT_EQ(ids(), (std::vector<std::string>{"2", "3"}));
     EXPECT_EQ(count("id = 2 AND queue = 'q' AND attempt = 2"), 1);
     EXPECT_EQ(count("id = 3 AND queue = 'dead'"), 1);
     EXPECT_EQ(
         seen->batches,
         (std::vector<std::vector<std::string>>{{"1", "2", "3", "4", "5", "6"}, {"6"}}));
-    EXPECT_EQ(recorder->settled(Outcome::Kind::retry), 1U);
-    EXPECT_EQ(recorder->settled(Outcome::Kind::drop), 1U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::retry), 1U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::drop), 1U);
 }
 
 TEST_P(Batches, apply_a_single_outcome_to_all_jobs) {
@@ -135,8 +135,8 @@ TEST_P(Batches, apply_a_single_outcome_to_all_jobs) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::retry), 3U);
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
+    EXPECT_EQ(recorder->settled(Outcome::Type::retry), 3U);
 }
 
 TEST_P(Batches, retry_all_rows_of_a_handler_that_throws) {
@@ -153,10 +153,10 @@ TEST_P(Batches, retry_all_rows_of_a_handler_that_throws) {
         })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::retry), 2U);
-    EXPECT_EQ(recorder->settled(Outcome::Kind::drop), 1U);
-    EXPECT_EQ(recorder->count(Event::Kind::failed), 3U);
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
+    EXPECT_EQ(recorder->settled(Outcome::Type::retry), 2U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::drop), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::failed), 3U);
 }
 
 TEST_P(Batches, exclude_undecodable_jobs) {
@@ -174,10 +174,10 @@ TEST_P(Batches, exclude_undecodable_jobs) {
         .on_decode_error(drop())
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::drop)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop)) << recorder->troubles();
     EXPECT_EQ(*sum, 7);
-    EXPECT_EQ(recorder->count(Event::Kind::undecodable), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::undecodable), 1U);
     EXPECT_EQ(count(), 0);
 }
 
@@ -199,10 +199,10 @@ TEST_P(Batches, rejected_settlement_affects_only_its_job) {
         .backoff(1h, 1h)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 4)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::error)) << recorder->troubles();
     EXPECT_EQ(ids(), std::vector<std::string>{"3"});
-    EXPECT_EQ(recorder->all(Event::Kind::error)[0].row, "3");
+    EXPECT_EQ(recorder->all(Event::Type::error)[0].row, "3");
     EXPECT_EQ(seen->batches[0].size(), 5U);
 }
 
@@ -223,10 +223,10 @@ TEST_P(BatchesOnPostgres, deferred_constraint_violation_affects_only_its_job) {
         .backoff(1h, 1h)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 4)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::error)) << recorder->troubles();
     EXPECT_EQ(ids(), std::vector<std::string>{"3"});
-    EXPECT_EQ(recorder->all(Event::Kind::error)[0].row, "3");
+    EXPECT_EQ(recorder->all(Event::Type::error)[0].row, "3");
 }
 
 using BatchesOfLeases = Batches;
@@ -248,10 +248,10 @@ TEST_P(BatchesOfLeases, lost_lease_affects_only_its_job) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 4)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::error)) << recorder->troubles();
     EXPECT_EQ(ids(), std::vector<std::string>{"3"});
-    const auto errors = recorder->all(Event::Kind::error);
+    const auto errors = recorder->all(Event::Type::error);
     EXPECT_EQ(errors[0].row, "3");
     EXPECT_EQ(errors[0].error->code(), ErrorCode::lease_lost);
 }
@@ -272,9 +272,9 @@ TEST_P(BatchesOfUnlockedRows, settle_all_rows_but_the_one_that_was_deleted) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 99)) << recorder->troubles();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
-    const auto errors = recorder->all(Event::Kind::error);
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 99)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::error)) << recorder->troubles();
+    const auto errors = recorder->all(Event::Type::error);
     EXPECT_EQ(errors.size(), 1U);
     EXPECT_EQ(errors[0].row, "1");
     EXPECT_NE(errors[0].text.find("the row is gone"), std::string::npos) << errors[0].text;
@@ -303,7 +303,7 @@ TEST_P(BatchesHeldBySessions, lost_batch_does_not_block_later_jobs) {
     ASSERT_TRUE(eventually([&] { return seen->rows() == 3; })) << recorder->troubles();
     // Each time the sessions are terminated, the free worker claims the same jobs again.
     for (std::size_t claims = 1; claims <= 3; ++claims) {
-        ASSERT_TRUE(eventually([&] { return recorder->count(Event::Kind::claimed) >= claims; }));
+        ASSERT_TRUE(eventually([&] { return recorder->count(Event::Type::claimed) >= claims; }));
         // Sessions end one by one, so the latest claim may already have lost its session too.
         ASSERT_TRUE(eventually([&] { return session().terminate("true") > 0; }));
     }
@@ -333,7 +333,7 @@ TEST_P(Batches, are_released_on_stop_without_a_grace_period) {
     Broker next = this->broker();
     next.subscribe(jobs({.attempt = true}), "q", [](Texts) {}).poll_interval(often);
     next.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 4)) << recorder->troubles();
     gate.open();
 }
 
@@ -359,7 +359,7 @@ TEST_P(Batches, wait_unclaimed_until_they_are_full) {
     insert_range(session(), 4, 5);
     EXPECT_FALSE(eventually(5 * often, [&] { return seen->rows() > 3; }));
     insert_range(session(), 6, 7);
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
     gate.open();
     broker.stop();
     EXPECT_EQ(seen->batches.size(), 2U);
@@ -424,7 +424,7 @@ TEST_P(BatchesWithTx, commit_their_writes_only_if_every_job_is_acked) {
     broker.start();
     EXPECT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
     EXPECT_EQ(ledger(), (Column{"1", "3", "4"}));
-    EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::error), 0U) << recorder->troubles();
 }
 
 TEST_P(BatchesWithTx, isolate_a_job_whose_ack_fails) {
@@ -476,7 +476,7 @@ TEST_P(LeasedBatchesWithTx, roll_back_if_one_lease_is_lost) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", handler, Numbers{}).poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
     EXPECT_EQ(ledger(), (Column{"1", "2", "4"}));
     EXPECT_EQ(recorder->errors(ErrorCode::lease_lost).size(), 1U);
     EXPECT_EQ(recorder->errors(ErrorCode::batch_rolled_back).size(), 3U);

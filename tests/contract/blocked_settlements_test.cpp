@@ -38,7 +38,7 @@ protected:
 
     [[nodiscard]] bool eventually_warned() const {
         return eventually(
-            [&] { return recorder->has_said(Event::Kind::warning, "is waiting for a lock"); });
+            [&] { return recorder->has_said(Event::Type::warning, "is waiting for a lock"); });
     }
 
     // The duration of the lock is the fault under test: it outlasts the lease and all timeouts.
@@ -49,10 +49,10 @@ protected:
     }
 
     void expect_each_ran_once(std::size_t total) {
-        EXPECT_TRUE(eventually_reported(Event::Kind::settled, total)) << recorder->troubles();
+        EXPECT_TRUE(eventually_reported(Event::Type::settled, total)) << recorder->troubles();
         EXPECT_EQ(count(), 0);
-        EXPECT_EQ(recorder->count(Event::Kind::started), total) << recorder->troubles();
-        EXPECT_EQ(recorder->count(Event::Kind::failed), 0U) << recorder->troubles();
+        EXPECT_EQ(recorder->count(Event::Type::started), total) << recorder->troubles();
+        EXPECT_EQ(recorder->count(Event::Type::failed), 0U) << recorder->troubles();
     }
 
     std::unique_ptr<Session> blocker;
@@ -87,7 +87,7 @@ TEST_P(BlockedSettlements, acks_commit_when_the_lock_ends_and_no_broker_reruns_t
     Broker first = impatient_broker();
     Broker second = impatient_broker();
     start(first);
-    ASSERT_TRUE(eventually_reported(Event::Kind::started, 5));
+    ASSERT_TRUE(eventually_reported(Event::Type::started, 5));
     start(second);
     release_lock_late();
     expect_each_ran_once(5);
@@ -110,7 +110,7 @@ TEST_P(BlockedSettlements, a_dead_letter_move_waits_for_its_table_while_other_jo
     }
     lock_dead_letters();
     insert_range(session(), 1, 5);
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 4)) << recorder->troubles();
     release_lock_late();
     expect_each_ran_once(5);
     EXPECT_EQ(session().number("SELECT count(*) FROM dead"), 1);
@@ -155,14 +155,14 @@ TEST_P(BlockedLeaseSettlements, dead_letter_moves_do_not_delay_acks) {
     std::size_t added = 0;
     long long id = 0;
     EXPECT_TRUE(eventually([&] {
-        if (recorder->settled(Outcome::Kind::ack) < added) return false;
+        if (recorder->settled(Outcome::Type::ack) < added) return false;
         add({.id = ++id, .payload = "\"bad\""});
         add({.id = ++id});
         return ++added == pairs;
     }));
     unlock_table(*blocker);
     expect_each_ran_once(2 * added);
-    EXPECT_EQ(recorder->settled(Outcome::Kind::dead_letter), added);
+    EXPECT_EQ(recorder->settled(Outcome::Type::dead_letter), added);
 }
 
 using SettlementsBlockedByTableLock = BlockedSettlementTest;
@@ -180,7 +180,7 @@ TEST_P(SettlementsBlockedByTableLock, commit_before_the_broker_claims_the_jobs_a
         .workers(4)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started, 3));
+    ASSERT_TRUE(eventually_reported(Event::Type::started, 3));
     lock_table(*blocker);
     gate.open();
     release_lock_late();
@@ -211,7 +211,7 @@ TEST_P(SettlementIsolation, is_that_of_each_table_when_several_settle_together) 
         describe(strategy(), {.isolation = Isolation::repeatable_read}, "strict_jobs"), "q",
         [](const std::string&) {});
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 200)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 200)) << recorder->troubles();
     EXPECT_EQ(
         session().column("SELECT DISTINCT name FROM levels ORDER BY 1"),
         (std::vector<std::string>{"jobs read committed", "strict_jobs repeatable read"}));

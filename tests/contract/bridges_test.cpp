@@ -8,7 +8,9 @@
 #include <rowq/bridges/pqxx.hpp>
 #include <rowq/bridges/soci.hpp>
 #include <rowq/bridges/sqlitecpp.hpp>
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
+#include <rowq/workflow.hpp>
 
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <pqxx/pqxx>
@@ -107,7 +109,8 @@ TEST_P(BridgesOfPostgres, a_step_commits_on_a_libpqxx_connection) {
     const auto results = WorkflowClient(broker, table);
     const auto ids =
         Publisher<std::string>(broker, table, "q")
-            .push_many({"fine", "inside a transaction"}, {.keep_result = default_keep_result});
+            .push_many({"fine", "inside a transaction"}, {.keep_result = default_keep_result})
+            .ids;
     broker.start();
     EXPECT_EQ(results.result(ids.at(0), soon).get<int>(), 2);
     EXPECT_PRED_FORMAT2(

@@ -41,10 +41,11 @@ protected:
         return act(static_cast<MYSQL*>(handle));
     }
     Id push(const std::string& job, const PushOptions& options = {}) {
-        return with_handle([&](auto* session) { return publisher().push(session, job, options); });
+        return with_handle(
+            [&](auto* session) { return publisher().push(session, job, options).id; });
     }
     std::vector<Id> push_many(const std::vector<std::string>& jobs) {
-        return with_handle([&](auto* session) { return publisher().push_many(session, jobs); });
+        return with_handle([&](auto* session) { return publisher().push_many(session, jobs).ids; });
     }
 
     void refuse_bad_ones() {
@@ -239,14 +240,14 @@ TEST_P(CallerTransactions, wake_workers_when_they_are_committed) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
     own().run("BEGIN");
     static_cast<void>(push("work"));
     own().run("COMMIT");
     if (mysql()) publisher().wake();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     static_cast<void>(push("committed at once"));
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
 }
 
 TEST_P(CallerTransactions, of_another_kind_of_database_are_refused) {
@@ -270,7 +271,7 @@ TEST_P(CallerTransactions, of_another_kind_of_database_are_refused) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::drop)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop)) << recorder->troubles();
     broker.stop();
     ASSERT_TRUE(in_handler);
     EXPECT_EQ(in_handler->code(), ErrorCode::invalid_config) << in_handler->what();

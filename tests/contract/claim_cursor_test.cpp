@@ -90,7 +90,7 @@ TEST_P(HeldRows, retried_jobs_are_claimed_next) {
     for (int i = 0; i < 5; ++i) {
         auto held = claims.next();
         ASSERT_EQ(id_of(held), "1");
-        claims.settle(std::move(held), Outcome::Kind::retry);
+        claims.settle(std::move(held), Outcome::Type::retry);
     }
 }
 

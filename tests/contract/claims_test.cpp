@@ -28,10 +28,10 @@ protected:
                 })
             .poll_interval(often);
         broker.start();
-        EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, expected)) << recorder->troubles();
+        EXPECT_TRUE(eventually_settled(Outcome::Type::ack, expected)) << recorder->troubles();
         // Wait for one more claim, which must find nothing.
-        const std::size_t waited = recorder->count(Event::Kind::idle);
-        EXPECT_TRUE(eventually_reported(Event::Kind::idle, waited + 1));
+        const std::size_t waited = recorder->count(Event::Type::idle);
+        EXPECT_TRUE(eventually_reported(Event::Type::idle, waited + 1));
         broker.stop();
         return ids;
     }
@@ -134,7 +134,7 @@ TEST_P(Claims, start_a_delayed_row_when_it_is_due) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     broker.stop();
     EXPECT_GE(started - before, 1'490ms); // SQLite rounds the due time.
 }
@@ -163,7 +163,7 @@ TEST_P(Claims, hold_no_more_rows_than_there_are_workers) {
         return running.size() == 10;
     })) << recorder->troubles();
     std::size_t claimed = 0;
-    for (const RecordedEvent& recorded : recorder->all(Event::Kind::claimed))
+    for (const RecordedEvent& recorded : recorder->all(Event::Type::claimed))
         claimed += recorded.count;
     EXPECT_EQ(claimed, 10U);
     if (lease()) {
@@ -199,7 +199,7 @@ TEST_P(Claims, report_the_attempt_before_it_is_incremented) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 3));
     broker.stop();
     EXPECT_EQ(attempts, (std::vector<int>{1, 4, 1}));
 }
@@ -220,7 +220,7 @@ TEST_P(Claims, report_queue_headers_and_payload) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     broker.stop();
     EXPECT_EQ(payload, "\"ä, 'q' and \\\\\"");
     EXPECT_EQ(group, "q");
@@ -241,7 +241,7 @@ TEST_P(Claims, without_the_roles_report_no_attempt_and_empty_headers) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     broker.stop();
     EXPECT_EQ(attempt, 0);
     EXPECT_EQ(headers, "{}");
@@ -284,9 +284,9 @@ TEST_P(ClaimsBesideSettlements, go_on_while_workers_wait_for_commits) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).workers(4);
     broker.start();
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Type::started, 4)) << recorder->troubles();
     other->run("ROLLBACK");
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 4)) << recorder->troubles();
 }
 
 using ClaimsOnPostgres = Claims;
@@ -302,10 +302,10 @@ TEST_P(ClaimsOnPostgres, skip_rows_locked_by_another_session) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).workers(2).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     EXPECT_EQ(count("id <= 100 AND attempt = 1"), 100);
     other->run("ROLLBACK");
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 102)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 102)) << recorder->troubles();
     EXPECT_EQ(recorder->troubles(), "");
 }
 

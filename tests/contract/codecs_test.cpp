@@ -46,7 +46,7 @@ protected:
             .on_decode_error(drop());
         static_cast<void>(publisher.push(value));
         broker.start();
-        EXPECT_TRUE(eventually([&] { return recorded->count(Event::Kind::settled) == 1; }))
+        EXPECT_TRUE(eventually([&] { return recorded->count(Event::Type::settled) == 1; }))
             << recorded->troubles();
         broker.stop();
         EXPECT_EQ(recorded->troubles(), "");
@@ -164,8 +164,8 @@ TEST_P(Codecs, throwing_codec_makes_the_job_undecodable) {
         .poll_interval(often)
         .on_decode_error(drop());
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::drop)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::undecodable), 1U);
+    EXPECT_TRUE(eventually_settled(Outcome::Type::drop)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::undecodable), 1U);
 }
 
 struct Transfer {
@@ -238,10 +238,10 @@ TEST_P(RowMode, hands_over_the_row_as_it_was_pushed) {
     broker.subscribe(transfers(), [&](const Transfer& row) { seen.push_back(row); })
         .poll_interval(often);
     Publisher<Transfer> publisher(broker, transfers());
-    without_note.id = std::get<std::int64_t>(publisher.push(without_note));
-    with_note.id = std::get<std::int64_t>(publisher.push(with_note));
+    without_note.id = publisher.push(without_note).id.integer();
+    with_note.id = publisher.push(with_note).id.integer();
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     broker.stop();
     ASSERT_EQ(seen.size(), 2U);
     EXPECT_TRUE(seen[0] == without_note);
@@ -259,9 +259,9 @@ TEST_P(RowMode, a_row_that_does_not_fit_its_members_is_undecodable) {
         .poll_interval(often)
         .on_decode_error(drop());
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::drop));
-    const auto recorded = recorder->all(Event::Kind::undecodable);
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop));
+    const auto recorded = recorder->all(Event::Type::undecodable);
     ASSERT_EQ(recorded.size(), 1U);
     EXPECT_EQ(recorded[0].row, "2");
     EXPECT_NE(recorded[0].text.find("NULL"), std::string::npos) << recorded[0].text;

@@ -107,7 +107,7 @@ protected:
             .max_in_flight(lease() ? 4 : 1)
             .poll_interval(often);
         worker.start();
-        EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 90)) << recorder->troubles();
+        EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 90)) << recorder->troubles();
         worker.stop();
         EXPECT_EQ(ran, expected);
     }
@@ -262,12 +262,12 @@ TEST_P(LeaseRoles, running_job_is_recovered_only_after_its_lease_has_expired) {
             [](const std::string&) {})
         .poll_interval(often);
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
     session().run(
         "INSERT INTO tasks (payload, status, reserved_at) VALUES ('', 1, " +
         std::to_string(epoch_now() - 3'000) + "), ('', 1, " + std::to_string(epoch_now() - 3'601) +
         ")");
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     EXPECT_EQ(values("status"), (Texts{"1", "2"}));
 }
 
@@ -279,7 +279,7 @@ TEST_P(LeaseRoles, retry_does_not_revive_a_job_that_was_cancelled_while_running)
         EXPECT_EQ(values("status"), Texts{"processing"});
         EXPECT_EQ(values("worker_id"), Texts{std::to_string(getpid())});
         session().run("UPDATE tasks SET status = 'cancelled'");
-        return recorder->count(Event::Kind::started) == 1 ? retry() : ack();
+        return recorder->count(Event::Type::started) == 1 ? retry() : ack();
     };
     worker.subscribe(tasks().status("status", statuses).locked_by("worker_id"), handler)
         .poll_interval(often)
@@ -298,7 +298,7 @@ TEST_P(LeaseRoles, whole_second_lease_is_renewed_and_fences_a_stale_worker) {
         [&](const std::string&) { finish.wait(); });
     const auto before = epoch_now();
     worker.start();
-    EXPECT_TRUE(eventually_reported(Event::Kind::renewed)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Type::renewed)) << recorder->troubles();
     const auto stored = session().number("SELECT reserved_at FROM tasks");
     EXPECT_GT(stored, before);
     EXPECT_LE(stored, epoch_now() + 1);
@@ -319,7 +319,7 @@ TEST_P(LeaseRoles, delays_in_whole_seconds_are_never_short) {
     EXPECT_EQ(values("CASE WHEN available_at <= created_at / 1000 THEN 'due' END").front(), "due");
     worker.subscribe(described, [](const std::string&) { return retry_after(1h); });
     worker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::retry_after)) << recorder->troubles();
     EXPECT_EQ(
         session().number(
             "SELECT count(*) FROM tasks WHERE available_at - created_at / 1000.0 BETWEEN 3600 AND 3700"),
@@ -356,9 +356,9 @@ TEST_P(LeaseRoles, order_over_random_ids_causes_a_warning) {
     const auto described =
         table("tasks").id("uid").payload("payload").partition_key("account").order(Ordering::key);
     drain(described.order_by("id"));
-    EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "random order"));
+    EXPECT_FALSE(recorder->has_said(Event::Type::warning, "random order"));
     drain(described);
-    EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "random order"));
+    EXPECT_TRUE(recorder->has_said(Event::Type::warning, "random order"));
 }
 
 using WholeSecondTokens = ColumnRoles;
@@ -374,14 +374,14 @@ TEST_P(WholeSecondTokens, unconfirmed_retry_does_not_end_a_lease_from_the_same_s
     Broker worker(relay.url(), options());
     // The first retries prepare the statement, so that the last one needs no reply to be executed.
     const auto handler = [&](const std::string&) {
-        if (recorder->count(Event::Kind::started) == 5) finish.wait();
+        if (recorder->count(Event::Type::started) == 5) finish.wait();
         return retry();
     };
     worker.subscribe(plain_tasks().locked_at(epoch_seconds("reserved_at"), 1h), handler)
         .max_in_flight(1)
         .sync_settle();
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started, 5));
+    ASSERT_TRUE(eventually_reported(Event::Type::started, 5));
     const auto token = values("reserved_at");
     // Replies are held only once the retry has reached the server. Before that, a poll could get
     // stuck on the connection that the retry needs.
@@ -402,8 +402,8 @@ TEST_P(WholeSecondTokens, unconfirmed_retry_does_not_end_a_lease_from_the_same_s
     session().run("UPDATE tasks SET reserved_at = " + token.front()); // another worker's claim
     relay.cut();
     relay.hold_answers(false);
-    EXPECT_TRUE(eventually_reported(Event::Kind::error));
-    EXPECT_EQ(recorder->settled(Outcome::Kind::retry), 4U);
+    EXPECT_TRUE(eventually_reported(Event::Type::error));
+    EXPECT_EQ(recorder->settled(Outcome::Type::retry), 4U);
     EXPECT_EQ(values("reserved_at"), token);
 }
 

@@ -123,14 +123,14 @@ TEST_P(Columns, user_defined_types_round_trip) {
     full.day = std::chrono::sys_days{std::chrono::year{2026} / 12 / 19};
     full.tags = {"x", ""};
     Broker broker = this->broker();
-    EXPECT_EQ(Publisher<Parcel>(broker, parcels).push_many({plain, full}).size(), 2U);
+    EXPECT_EQ(Publisher<Parcel>(broker, parcels).push_many({plain, full}).ids.size(), 2U);
     EXPECT_EQ(
         session().rows("SELECT level, color, uuid FROM parcels WHERE id = 1"),
         (Rows{{"7", "green", "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"}}));
     std::vector<Parcel> seen;
     broker.subscribe(parcels, [&](const Parcel& row) { seen.push_back(row); }).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     broker.stop();
     ASSERT_EQ(seen.size(), 2U);
     EXPECT_TRUE(seen[0] == plain);
@@ -147,10 +147,10 @@ TEST_P(Columns, that_do_not_decode_follow_the_decode_policy) {
     session().run("UPDATE parcels SET extra = '{' WHERE id = 3");
     broker.subscribe(parcels, [](const Parcel&) {}).poll_interval(often).on_decode_error(drop());
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::drop, 3)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop, 3)) << recorder->troubles();
     broker.stop();
-    EXPECT_EQ(recorder->count(Event::Kind::undecodable), 3U);
+    EXPECT_EQ(recorder->count(Event::Type::undecodable), 3U);
 }
 
 TEST_P(Columns, codecs_apply_to_tx_parameters_and_results) {
@@ -172,7 +172,7 @@ TEST_P(Columns, codecs_apply_to_tx_parameters_and_results) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
 }
 
 struct Trace {
@@ -202,7 +202,7 @@ TEST_P(TypedHeaders, are_pushed_and_read_as_a_structure) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(seen, (std::vector<Trace>{trace, {"b", 3}}));
 }
@@ -215,8 +215,7 @@ TEST_P(TypedHeaders, that_do_not_decode_follow_the_decode_policy) {
         .subscribe(
             jobs(), "q",
             [&](const std::string&, Delivery delivery) {
-                if (std::get<std::int64_t>(delivery.id()) < 3)
-                    static_cast<void>(delivery.headers<Trace>());
+                if (delivery.id().integer() < 3) static_cast<void>(delivery.headers<Trace>());
                 // Once the delivery is moved out, its new owner must settle it, even if the handler
                 // throws.
                 kept.emplace(std::move(delivery));
@@ -225,9 +224,9 @@ TEST_P(TypedHeaders, that_do_not_decode_follow_the_decode_policy) {
         .poll_interval(often)
         .on_decode_error(drop());
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::drop, 2)) << recorder->troubles();
-    ASSERT_TRUE(eventually_reported(Event::Kind::failed)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::undecodable), 2U);
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::failed)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::undecodable), 2U);
     kept->settle(ack());
     EXPECT_EQ(count(), 0);
 }

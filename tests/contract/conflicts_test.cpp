@@ -31,7 +31,7 @@ TEST_P(Conflicts, of_a_publish_are_retried) {
     Publisher<std::string> publisher(broker, jobs(), "q");
     static_cast<void>(publisher.push("a"));
     EXPECT_EQ(count(), 1);
-    EXPECT_EQ(broker.conflicts(), 2);
+    EXPECT_EQ(broker.health().conflicts, 2);
 }
 
 using ConflictsOfLeases = Conflicts;
@@ -46,10 +46,10 @@ TEST_P(ConflictsOfLeases, of_claims_and_settlements_by_lease_are_retried) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(recorder->troubles(), "");
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 1U);
     EXPECT_EQ(count(), 0);
 }
 
@@ -65,9 +65,9 @@ TEST_P(ConflictsOfSessions, settlement_conflict_does_not_rerun_the_job) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     broker.stop();
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 1U);
     EXPECT_EQ(count(), 0);
 }
 
@@ -79,9 +79,9 @@ TEST_P(ConflictsOfSessions, settlement_is_retried_with_an_explicit_isolation_lev
         .subscribe(jobs({.isolation = Isolation::repeatable_read}), "q", [](const std::string&) {})
         .poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     broker.stop();
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 1U);
     EXPECT_EQ(recorder->troubles(), "");
     EXPECT_EQ(count(), 0);
 }
@@ -109,9 +109,9 @@ TEST_P(CertificationFailures, are_retried_without_an_error) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).lease(std::chrono::hours(1));
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(recorder->troubles(), "");
-    EXPECT_GE(broker.conflicts(), 8U);
+    EXPECT_GE(broker.health().conflicts, 8U);
 }
 
 TEST_P(CertificationFailures, differ_from_the_refusal_during_a_change_of_primary) {
@@ -143,12 +143,12 @@ TEST_P(ConflictsOfMany, conflicts_between_workers_and_publishers_are_retried) {
             });
     }
     const auto rows = static_cast<std::size_t>(pushes) * 8 * 5;
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, rows));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, rows));
     // A deadlock releases the row lock, so another worker may claim the job before the first one
     // locks it again.
     const auto taken = row_lock() ? recorder->errors(ErrorCode::lock_lost).size() : 0;
-    EXPECT_EQ(recorder->count(Event::Kind::started), rows + taken);
-    EXPECT_EQ(recorder->count(Event::Kind::error), taken) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::started), rows + taken);
+    EXPECT_EQ(recorder->count(Event::Type::error), taken) << recorder->troubles();
     EXPECT_EQ(count(), 0);
 }
 

@@ -44,7 +44,7 @@ TEST_P(OnConnectState, survives_session_resets_and_reconnects) {
     Broker broker(database().url(), options().on_connect(hook));
     broker.subscribe(jobs(), "q", handler).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 10)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 10)) << recorder->troubles();
     EXPECT_LT(calls, 10) << "a reset keeps the connection";
 
     terminate_sessions(session());
@@ -92,7 +92,7 @@ TEST_P(OnConnectOnPostgres, sets_the_role_of_all_sessions_including_the_listener
         tx.run("RESET ROLE");
     });
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
     EXPECT_TRUE(eventually([&] {
         const std::string named =
             "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND application_name = ";
@@ -146,7 +146,7 @@ TEST_P(PasswordCallbacks, serve_each_connection_and_stay_out_of_errors) {
     }));
     available = true;
     add({.id = 1});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
 }
 
 }} // namespace rowq::test

@@ -14,7 +14,7 @@ protected:
     using Ids = std::vector<std::string>;
     [[nodiscard]] Ids started() const {
         Ids ids;
-        for (const auto& event : recorder->all(Event::Kind::started)) ids.push_back(event.row);
+        for (const auto& event : recorder->all(Event::Type::started)) ids.push_back(event.row);
         return ids;
     }
 };
@@ -34,9 +34,9 @@ TEST_P(CustomClaims, choose_and_order_jobs_with_a_join) {
                       "WHERE j.queue = {queue} AND j.retry_after <= {now} "
                       "ORDER BY t.tier LIMIT {limit}; -- done"});
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 5)) << recorder->troubles();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
-    EXPECT_FALSE(eventually(100ms, [&] { return recorder->count(Event::Kind::idle) > 8; }));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 5)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
+    EXPECT_FALSE(eventually(100ms, [&] { return recorder->count(Event::Type::idle) > 8; }));
     EXPECT_EQ(started(), (Ids{"4", "2", "5", "1", "6"}));
 }
 
@@ -61,9 +61,9 @@ TEST_P(CustomClaims, get_past_ids_that_are_repeated_in_flight_or_not_claimable) 
                           "UNION ALL SELECT NULL ORDER BY 1 DESC LIMIT {limit}"});
         each.start();
     }
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 9)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 9)) << recorder->troubles();
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 10));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 10));
     for (auto& each : brokers) each.stop();
     EXPECT_EQ(started().size(), 10U);
     EXPECT_EQ(count(), 50);
@@ -110,7 +110,7 @@ TEST_P(CustomLeaseClaims, recover_a_crashed_job_from_the_running_status) {
         .poll_interval(often)
         .sql({.claim = "SELECT id FROM {due_jobs} j LIMIT {limit}"});
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
 }
 
 TEST_P(CustomLeaseClaims, are_checked_at_startup) {

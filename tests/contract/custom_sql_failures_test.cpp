@@ -23,7 +23,7 @@ protected:
                    "", "SELECT IS_FREE_LOCK(CONCAT(DATABASE(), '.accounts-a'))")) == 1;
     }
     [[nodiscard]] bool reported() const {
-        return recorder->has_said(Event::Kind::error, "custom unlock");
+        return recorder->has_said(Event::Type::error, "custom unlock");
     }
 };
 
@@ -35,7 +35,7 @@ TEST_P(CustomUnlock, that_returns_false_is_reported_and_the_key_is_released) {
     for (int id = 1; id <= 5; ++id) add({.id = id, .account = "a"});
     Broker broker = this->broker();
     start(broker, "1 = 0");
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 5)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 5)) << recorder->troubles();
     EXPECT_TRUE(eventually([&] { return reported() && key_is_free(); }));
 }
 
@@ -47,7 +47,7 @@ TEST_P(CustomUnlock, that_returns_false_during_a_claim_does_not_claim_a_locked_r
     start(broker, "1 = 0");
     EXPECT_TRUE(eventually([&] { return reported() && key_is_free(); })) << recorder->troubles();
     blocker->run("ROLLBACK");
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
 }
 
 TEST_P(CustomUnlock, receives_the_same_type_as_lock) {
@@ -56,7 +56,7 @@ TEST_P(CustomUnlock, receives_the_same_type_as_lock) {
     start(
         broker, of("pg_typeof({lock}) = 'bigint'::regtype AND pg_advisory_unlock({lock})", "",
                    "RELEASE_LOCK({lock})"));
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(recorder->troubles(), "");
 }
@@ -79,10 +79,10 @@ TEST_P(CustomFetchTimeout, is_not_blamed_on_the_job) {
         .sql({.fetch = "SELECT id, body() AS payload FROM jobs WHERE id IN ({ids})"})
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error));
+    ASSERT_TRUE(eventually_reported(Event::Type::error));
     session().run("DELETE FROM overload");
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::undecodable), 0U);
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::undecodable), 0U);
 }
 
 }} // namespace rowq::test

@@ -38,7 +38,7 @@ TEST_P(CustomStatements, replace_the_built_in_settlements) {
         .subscribe(
             jobs(), "q",
             [&](const std::string&, const Delivery& delivery) {
-                switch (std::get<std::int64_t>(delivery.id())) {
+                switch (delivery.id().integer()) {
                 case 1: return ack();
                 case 2: return drop();
                 case 3: return retry_after(1h);
@@ -95,10 +95,10 @@ TEST_P(CustomStatements, that_change_nothing_are_refused) {
         .backoff(1h, 1h)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error));
+    ASSERT_TRUE(eventually_reported(Event::Type::error));
     broker.stop();
     EXPECT_EQ(state(1), "new");
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 0);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 0);
 }
 
 TEST_P(CustomStatements, ack_in_the_transaction_of_the_handler) {
@@ -151,7 +151,7 @@ TEST_P(CustomStatementsOfLeases, do_not_run_once_the_lease_is_lost) {
         .subscribe(
             jobs(), "q",
             [&](const std::string&, const Delivery& delivery) {
-                const auto id = std::get<std::int64_t>(delivery.id());
+                const auto id = delivery.id().integer();
                 database().connect()->run(
                     "UPDATE jobs SET locked_until = " + instant_from_now(database(), 3'600) +
                     " WHERE id = " + std::to_string(id));
@@ -204,11 +204,11 @@ TEST_P(CustomStatementsOfLeases, custom_renew_extends_leases_and_detects_loss) {
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually([&] { return lost.load(); })) << recorder->troubles();
-    ASSERT_TRUE(eventually_reported(Event::Kind::lost));
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::lost));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(count(), 1);
-    EXPECT_EQ(recorder->count(Event::Kind::lost), 1);
+    EXPECT_EQ(recorder->count(Event::Type::lost), 1);
 }
 
 using CustomRenewalsOnServers = CustomStatements;
@@ -246,9 +246,9 @@ TEST_P(CustomRenewalsOnServers, locked_row_does_not_block_other_renewals) {
                  "locked_until = {token}"})
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     broker.stop();
-    EXPECT_EQ(recorder->count(Event::Kind::lost), 0);
+    EXPECT_EQ(recorder->count(Event::Type::lost), 0);
 }
 
 using CustomLocks = QueueTest;
@@ -275,7 +275,7 @@ TEST_P(CustomLocks, serialize_jobs_with_the_same_key) {
         .subscribe(
             jobs(), "q",
             [&](const std::string&, const Delivery& delivery) {
-                auto& together = in_flight[std::get<std::int64_t>(delivery.id()) % 2];
+                auto& together = in_flight[delivery.id().integer() % 2];
                 EXPECT_EQ(++together, 1);
                 EXPECT_GE(database().connect()->number(held), 1) << "rowq took locks of its own";
                 --together;

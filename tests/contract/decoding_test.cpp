@@ -19,17 +19,17 @@ protected:
         subscription.poll_interval(often);
         broker.start();
         ASSERT_TRUE(eventually([&] {
-            return recorder->count(Event::Kind::settled) + recorder->count(Event::Kind::released) >=
+            return recorder->count(Event::Type::settled) + recorder->count(Event::Type::released) >=
                    2;
         })) << recorder->troubles();
-        ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
-        const auto recorded = recorder->all(Event::Kind::undecodable);
+        ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
+        const auto recorded = recorder->all(Event::Type::undecodable);
         ASSERT_GE(recorded.size(), 1U);
         EXPECT_EQ(recorded[0].row, "1");
         EXPECT_FALSE(recorded[0].text.empty());
     }
     [[nodiscard]] std::optional<Outcome> reported() const {
-        return recorder->all(Event::Kind::undecodable).at(0).outcome;
+        return recorder->all(Event::Type::undecodable).at(0).outcome;
     }
 
     static void ignore(const nlohmann::json&) {}
@@ -57,7 +57,7 @@ TEST_P(Decoding, failures_are_delayed_if_the_table_has_retry_after) {
     EXPECT_GE(left, 1'700);
     EXPECT_LE(left, 3'600);
     ASSERT_TRUE(reported());
-    EXPECT_EQ(reported()->kind(), Outcome::Kind::retry_after);
+    EXPECT_EQ(reported()->type(), Outcome::Type::retry_after);
 }
 
 TEST_P(Decoding, failures_are_skipped_without_dead_letter_or_retry_after) {
@@ -81,7 +81,7 @@ TEST_P(Decoding, failures_may_be_retried_later_by_policy) {
     auto subscription = broker.subscribe(jobs(), "q", ignore);
     run_bad_and_good(broker, subscription.on_decode_error(retry_after(1h)));
     EXPECT_EQ(count("id = 1 AND attempt = 2"), 1);
-    EXPECT_EQ(recorder->count(Event::Kind::undecodable), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::undecodable), 1U);
 }
 
 TEST_P(Decoding, a_null_payload_is_reported) {
@@ -92,9 +92,9 @@ TEST_P(Decoding, a_null_payload_is_reported) {
         .poll_interval(often)
         .on_decode_error(drop());
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::drop)) << recorder->troubles();
-    EXPECT_NE(recorder->all(Event::Kind::undecodable).at(0).text.find("NULL"), std::string::npos);
-    EXPECT_EQ(recorder->all(Event::Kind::undecodable).at(0).row, "1");
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop)) << recorder->troubles();
+    EXPECT_NE(recorder->all(Event::Type::undecodable).at(0).text.find("NULL"), std::string::npos);
+    EXPECT_EQ(recorder->all(Event::Type::undecodable).at(0).row, "1");
 }
 
 TEST_P(Decoding, a_row_that_always_fails_leaves_the_others_alone) {
@@ -107,7 +107,7 @@ TEST_P(Decoding, a_row_that_always_fails_leaves_the_others_alone) {
         .on_decode_error(retry_after(50ms));
     broker.start();
     EXPECT_TRUE(eventually([&] { return count("id > 1") == 0; })) << recorder->troubles();
-    EXPECT_TRUE(eventually_reported(Event::Kind::undecodable, 3));
+    EXPECT_TRUE(eventually_reported(Event::Type::undecodable, 3));
     EXPECT_EQ(count("id = 1"), 1);
 }
 
@@ -153,14 +153,14 @@ TEST_P(UndecodableIds, are_skipped_reported_once_and_block_nothing) {
         EXPECT_NE(std::string(refused->what()).find("id"), std::string::npos);
         return; // Rejecting the table at startup is also acceptable.
     }
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     add_text("'c'");
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
-    ASSERT_TRUE(eventually_reported(Event::Kind::undecodable));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::undecodable));
     broker.stop();
     EXPECT_EQ(session().number("SELECT count(*) FROM texts WHERE id IN ('a', 'b', 'c')"), 0);
     EXPECT_EQ(session().number("SELECT count(*) FROM texts"), sqlite() ? 8 : 5);
-    const auto recorded = recorder->all(Event::Kind::undecodable);
+    const auto recorded = recorder->all(Event::Type::undecodable);
     ASSERT_EQ(recorded.size(), 1U) << recorder->troubles();
     EXPECT_EQ(recorded[0].count, 8U);
     EXPECT_NE(recorded[0].text.find("8; such as rowid "), std::string::npos) << recorded[0].text;
@@ -180,12 +180,12 @@ TEST_P(UndecodableIdsOnSqlite, are_neither_written_nor_waited_for) {
     Broker broker = this->broker();
     broker.subscribe(texts(), [](const std::string&) {}).poll_interval(often).drain();
     broker.run();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 1U) << recorder->troubles();
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 1U) << recorder->troubles();
     EXPECT_EQ(
         session().number("SELECT count(*) FROM texts WHERE attempt = 1 AND locked_until IS NULL"),
         2'001);
-    ASSERT_EQ(recorder->count(Event::Kind::undecodable), 1U) << recorder->troubles();
-    EXPECT_EQ(recorder->all(Event::Kind::undecodable)[0].count, 2'001U);
+    ASSERT_EQ(recorder->count(Event::Type::undecodable), 1U) << recorder->troubles();
+    EXPECT_EQ(recorder->all(Event::Type::undecodable)[0].count, 2'001U);
 }
 
 TEST_P(UndecodableIdsOnSqlite, are_counted_in_tables_without_rowid) {
@@ -195,9 +195,9 @@ TEST_P(UndecodableIdsOnSqlite, are_counted_in_tables_without_rowid) {
     Broker broker = this->broker();
     broker.subscribe(texts(), [](const std::string&) {}).poll_interval(often).drain();
     broker.run();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 1U) << recorder->troubles();
-    ASSERT_EQ(recorder->count(Event::Kind::undecodable), 1U) << recorder->troubles();
-    EXPECT_EQ(recorder->all(Event::Kind::undecodable)[0].count, 1U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 1U) << recorder->troubles();
+    ASSERT_EQ(recorder->count(Event::Type::undecodable), 1U) << recorder->troubles();
+    EXPECT_EQ(recorder->all(Event::Type::undecodable)[0].count, 1U);
 }
 
 TEST_P(UndecodableIds, any_valid_text_is_accepted_as_an_id) {
@@ -215,11 +215,11 @@ TEST_P(UndecodableIds, any_valid_text_is_accepted_as_an_id) {
             texts(),
             [&](const std::string&, const Delivery& delivery) {
                 const std::lock_guard lock(mutex);
-                seen.push_back(std::get<std::string>(delivery.id()));
+                seen.push_back(std::get<std::string>(delivery.id().to_value()));
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, ids.size())) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, ids.size())) << recorder->troubles();
     broker.stop();
     std::sort(seen.begin(), seen.end());
     std::vector<std::string> expected{"", blank, "0017", "1e3", "Zoë", "a'b"};

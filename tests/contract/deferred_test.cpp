@@ -49,14 +49,14 @@ TEST_P(Deferred, deliveries_are_settled_by_another_thread) {
     broker.start();
     ASSERT_TRUE(eventually([&] { return shelf.size() == 1; }));
     EXPECT_EQ(count(), 1);
-    EXPECT_EQ(recorder->count(Event::Kind::settled), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::settled), 0U);
     Delivery delivery = shelf.take();
     EXPECT_TRUE(delivery);
     EXPECT_EQ(to_string(delivery.id()), "1");
     std::jthread([&] { delivery.settle(ack()); }).join();
     EXPECT_FALSE(delivery);
     EXPECT_EQ(count(), 0) << "settle() returns when it is committed";
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 1U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 1U);
 }
 
 TEST_P(Deferred, deliveries_take_every_outcome) {
@@ -75,7 +75,7 @@ TEST_P(Deferred, deliveries_take_every_outcome) {
     ASSERT_TRUE(eventually([&] { return shelf.size() == 4; }));
     for (int i = 0; i < 4; ++i) {
         Delivery delivery = shelf.take();
-        const auto id = std::get<std::int64_t>(delivery.id());
+        const auto id = delivery.id().integer();
         delivery.settle(
             id == 1   ? ack()
             : id == 2 ? drop()
@@ -99,9 +99,9 @@ TEST_P(Deferred, a_delivery_dropped_unsettled_returns_its_row_at_once) {
             })
         .poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::released), 1U);
-    EXPECT_EQ(recorder->all(Event::Kind::released).at(0).row, "1");
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::released), 1U);
+    EXPECT_EQ(recorder->all(Event::Type::released).at(0).row, "1");
     EXPECT_EQ(count(), 0);
     EXPECT_EQ(recorder->troubles(), "");
 }
@@ -131,10 +131,10 @@ TEST_P(Deferred, a_handler_that_throws_is_left_to_its_failure_policy) {
         })
         .poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::drop)) << recorder->troubles();
-    EXPECT_TRUE(eventually_reported(Event::Kind::released)) << "what the handler let go itself";
+    EXPECT_TRUE(eventually_settled(Outcome::Type::drop)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Type::released)) << "what the handler let go itself";
     broker.stop();
-    EXPECT_EQ(recorder->count(Event::Kind::failed), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::failed), 1U);
     EXPECT_EQ(asked, 1);
     EXPECT_EQ(count("id = 1"), 0);
     EXPECT_EQ(count("id = 2"), 1);
@@ -151,9 +151,9 @@ TEST_P(Deferred, a_handler_that_always_throws_reaches_max_attempts) {
         .max_attempts(3)
         .dead_letter("failed");
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::dead_letter)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::dead_letter)) << recorder->troubles();
     broker.stop();
-    EXPECT_EQ(recorder->count(Event::Kind::started), 3U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 3U);
     EXPECT_EQ(count("queue = 'failed'"), 1);
 }
 
@@ -182,7 +182,7 @@ TEST_P(Deferred, a_delivery_kept_past_the_stop_is_released_and_refused_afterward
     Broker next = this->broker();
     next.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     next.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
 }
 
 TEST_P(Deferred, deliveries_that_outlive_the_broker_throw_closed_and_emit_no_events) {
@@ -267,7 +267,7 @@ TEST_P(Deferred, settlement_within_the_grace_period_commits) {
     delivery.settle(ack());
     stopping.join();
     EXPECT_EQ(count(), 0);
-    EXPECT_EQ(recorder->all(Event::Kind::stopped).at(0).count, 0U);
+    EXPECT_EQ(recorder->all(Event::Type::stopped).at(0).count, 0U);
 }
 
 using DeferredLeases = Deferred;
@@ -350,10 +350,10 @@ TEST_P(DeferredByLease, jobs_on_their_last_attempt_are_not_prefetched) {
         .dead_letter("failed")
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     EXPECT_EQ(count("attempt > 1"), 1);
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 10)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 10)) << recorder->troubles();
 }
 
 }} // namespace rowq::test

@@ -7,6 +7,7 @@
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>
+#include <rowq/internal/table_setup.hpp>
 #include <rowq/standard_table.hpp>
 
 #include <fmt/format.h>
@@ -557,16 +558,16 @@ TEST_P(DoctorOnPostgres, examines_the_partitions_of_a_table) {
 
 TEST_P(DoctorOnPostgres, init_creates_nothing_in_a_schema_that_appears_before_the_table) {
     Broker own = broker();
-    init_standard_table(own);
+    create_standard_table(own, {.upgrade = true});
     session().run("CREATE SCHEMA AUTHORIZATION CURRENT_USER");
-    init_standard_table(own, {.trigger = true});
+    create_standard_table(own, {.trigger = true, .upgrade = true});
     create_standard_table(own);
     migrate(own);
     EXPECT_ANY_THROW(session().run(standard_table_sql(own).control_tables.front()));
     EXPECT_ANY_THROW(session().run(migration_sql(own).front()));
     EXPECT_EQ(
         session().number("SELECT count(*) FROM pg_tables WHERE schemaname = current_user"), 0);
-    EXPECT_EQ(recorder->count(Event::Kind::warning), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::warning), 0U);
 }
 
 TEST_P(DoctorOnPostgres, reports_a_table_that_hides_another) {
@@ -578,8 +579,8 @@ TEST_P(DoctorOnPostgres, reports_a_table_that_hides_another) {
                   "CREATE TABLE rowq_jobs (LIKE public.rowq_jobs INCLUDING ALL)");
     EXPECT_TRUE(
         examine(Admin(own, table)).has("warning shadowed_table", "[hidden=public.rowq_jobs]"));
-    init_standard_table(own);
-    EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "public.rowq_jobs"));
+    create_standard_table(own, {.upgrade = true});
+    EXPECT_TRUE(recorder->has_said(Event::Type::warning, "public.rowq_jobs"));
     EXPECT_EQ(examine(Admin(own, standard_table({.name = "public.rowq_jobs"}))).own_problems(), "");
 }
 
@@ -593,7 +594,7 @@ TEST_P(DoctorOnPostgres, reports_tables_that_anonymous_roles_can_write) {
     session().run("ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO anon");
     Broker own = broker();
     const Admin admin(own, create_standard_table(own));
-    EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "REVOKE ALL ON"));
+    EXPECT_TRUE(recorder->has_said(Event::Type::warning, "REVOKE ALL ON"));
     for (const char* grant :
          {"SELECT 1", "GRANT UPDATE (queue) ON rowq_pauses TO PUBLIC",
           "GRANT anon_group TO anon; GRANT DELETE ON rowq_jobs TO anon_group",
@@ -634,7 +635,7 @@ TEST_P(DoctorOnSqlite, reports_a_file_that_every_user_can_write) {
         session().one("SELECT file FROM pragma_database_list WHERE name = 'main'"),
         std::filesystem::perms::others_write, std::filesystem::perm_options::add);
     add_control_tables();
-    EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "chmod o-w"));
+    EXPECT_TRUE(recorder->has_said(Event::Type::warning, "chmod o-w"));
     EXPECT_TRUE(examine().has("warning public_write_access", "chmod o-w"));
 }
 

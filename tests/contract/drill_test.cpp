@@ -263,7 +263,7 @@ TEST_P(Drill, a_hung_job_of_another_queue_occupies_the_pool) {
     hang_in_job_1().workers(pool);
     work("mail").workers(pool);
     workers->start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     sql("UPDATE jobs SET queue = 'mail' WHERE id = 2");
     expect_stall(2, "workers_busy", "Job 1 has been running");
 }
@@ -731,9 +731,9 @@ TEST_P(LongDrill, a_loaded_database_slows_every_statement) {
 TEST_P(LongDrill, hung_handlers_keep_their_workers_after_their_jobs_were_reset) {
     work_with([this](const std::string&) { gate.wait(); }).workers(2).lease(short_lease);
     start_workers();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started, 2));
+    ASSERT_TRUE(eventually_reported(Event::Type::started, 2));
     sql("UPDATE jobs SET locked_until = NULL");
-    ASSERT_TRUE(eventually_reported(Event::Kind::lost, 2));
+    ASSERT_TRUE(eventually_reported(Event::Type::lost, 2));
     expect_stall(3, "workers_busy");
 }
 
@@ -884,7 +884,7 @@ TEST_P(Drill, a_busy_and_healthy_queue_yields_no_warning) {
         .workers(4)
         .backoff(1h, 1h);
     workers->start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     for (int i = 0; i < 5; ++i) EXPECT_EQ(warnings_of(admin(), {}), "");
 }
 

@@ -22,14 +22,14 @@ ROWQ_CASES(Deadlines, cross_section());
 
 TEST_P(Deadlines, stop_retries_and_snoozes_unless_the_journal_has_an_entry) {
     const auto ids =
-        publisher->push_many({"fails", "snoozes", "steps"}, {.keep_result = 1h, .expires = 1h});
+        publisher->push_many({"fails", "snoozes", "steps"}, {.keep_result = 1h, .expires = 1h}).ids;
     const auto handler = [&](Text job, const Delivery& delivery) {
         if (job == "steps") Workflow(delivery).step("charge", [] {});
         if (!broken) return ack();
         return job == "snoozes" ? snooze(2h) : retry_after(2h);
     };
     work(handler);
-    ASSERT_TRUE(eventually_reported(Event::Kind::settled, 3));
+    ASSERT_TRUE(eventually_reported(Event::Type::settled, 3));
     workers.reset();
     pass_deadlines();
     admin().retry_now({.ids = {ids[0], ids[2]}});
@@ -46,7 +46,7 @@ TEST_P(Deadlines, let_a_running_handler_finish) {
     work([&](Text) { ++runs, gate.wait(); }, 1);
     ASSERT_TRUE(eventually([&] { return runs == 1; }));
     Publisher<std::string> unserved(*console, table, "unserved");
-    const auto later = unserved.push("", {.keep_result = 1h, .expires = 2s});
+    const auto later = unserved.push("", {.keep_result = 1h, .expires = 2s}).id;
     ASSERT_EQ(client->result(later, soon).state, expired);
     gate.open();
     EXPECT_EQ(client->result(id, soon).state, done);
@@ -58,7 +58,7 @@ TEST_P(Deadlines, of_a_worker_count_from_the_first_attempt_and_again_from_a_redr
     auto code = kinds.add("code", [&](Text) { return ++runs < 3 ? retry_after(1h) : ack(); });
     code.expires(3h);
     work(kinds);
-    ASSERT_TRUE(eventually_reported(Event::Kind::settled));
+    ASSERT_TRUE(eventually_reported(Event::Type::settled));
     code.expires(1h); // as if two more hours had passed
     work(kinds);
     const auto retry = [&] { return admin().retry_now({.ids = {id}}) == 1; };
@@ -74,11 +74,10 @@ ROWQ_CASES(DuplicatePushes, cases_of(ClaimStrategy::lease));
 
 TEST_P(DuplicatePushes, get_the_result_of_the_existing_job_or_are_refused) {
     for (const auto window : {0h, 1h}) {
-        const auto push_key = [&](Text key, const PushOptions& with) {
-            return publisher
-                ->push_unique(
-                    key + std::to_string(window.count()), key, {.window = window, .push = with})
-                .id;
+        const auto push_key = [&](Text key, PushOptions with) {
+            with.unique_key = key + std::to_string(window.count());
+            with.unique_window = window;
+            return publisher->push(key, with).id;
         };
         push_key("plain", {});
         expect_error(ErrorCode::invalid_config, "none is kept", [&] {
@@ -92,12 +91,12 @@ TEST_P(DuplicatePushes, get_the_result_of_the_existing_job_or_are_refused) {
 class StoredDeadLetters : public Endings {
 protected:
     void kill_job_in(Text queue, Text destination) {
-        const auto before = recorder->count(Event::Kind::settled);
+        const auto before = recorder->count(Event::Type::settled);
         workers.emplace(broker())
             .subscribe(table, queue, [](Text) { return dead_letter(); })
             .dead_letter(destination);
         workers->start();
-        ASSERT_TRUE(eventually_reported(Event::Kind::settled, before + 1));
+        ASSERT_TRUE(eventually_reported(Event::Type::settled, before + 1));
         workers.reset();
     }
     void expect_dead(const std::vector<Id>& ids) {
@@ -120,7 +119,7 @@ ROWQ_CASES(StoredDeadLetters, cases_of(ClaimStrategy::lease));
 TEST_P(StoredDeadLetters, are_known_to_all_readers_after_their_workers_have_gone) {
     std::vector<Id> ids;
     for (const auto* destination : {"failed", "it's over"}) {
-        ids.push_back(publisher->push("x"));
+        ids.push_back(publisher->push("x").id);
         kill_job_in("q", destination);
         expect_dead(ids);
     }
@@ -164,7 +163,7 @@ protected:
         return kinds;
     }
     void expect_hooks(const std::multiset<std::string>& expected) {
-        EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, expected.size()))
+        EXPECT_TRUE(eventually_settled(Outcome::Type::ack, expected.size()))
             << recorder->troubles();
         workers.reset();
         EXPECT_EQ(seen_, expected);
@@ -204,7 +203,7 @@ TEST_P(DeathHooks, commit_with_the_death_or_not_at_all) {
             : "ALTER TABLE jobs ADD CONSTRAINT no_hooks CHECK (kind <> 'failed')");
     publisher->push("a", {.kind = "import"});
     work(importing());
-    ASSERT_TRUE(eventually_reported(Event::Kind::error));
+    ASSERT_TRUE(eventually_reported(Event::Type::error));
     workers.reset();
     EXPECT_EQ(rows("jobs WHERE failed_at IS NULL"), 1);
 }
@@ -288,7 +287,7 @@ TEST_P(StoredDeathHooks, have_no_hook_of_their_own) {
     kinds.add("pong", [](Text) { return dead_letter(); }).on_death("ping");
     publisher->push("", {.kind = "ping"});
     work(kinds);
-    ASSERT_TRUE(eventually_reported(Event::Kind::settled, 2));
+    ASSERT_TRUE(eventually_reported(Event::Type::settled, 2));
     EXPECT_EQ(rows("jobs"), 2);
 }
 
@@ -304,7 +303,7 @@ TEST_P(StoredDeathHooks, are_refused_where_they_could_not_run) {
     expect_error(ErrorCode::invalid_config, "another queue", [&] { work(importing()); });
     publisher->push("a", {.kind = "import", .partition_key = "k"});
     work(importing("hooks"));
-    ASSERT_TRUE(eventually_reported(Event::Kind::settled));
+    ASSERT_TRUE(eventually_reported(Event::Type::settled));
     EXPECT_EQ(rows("ordered WHERE queue = 'hooks' AND partition_key = 'k'"), 1);
     workers.reset();
     session().run(
@@ -351,7 +350,7 @@ TEST_P(WrongClocks, of_a_worker_delete_and_expire_nothing) {
     const auto kept = push("kept");
     for (const auto* payload : {"old", "bad", "bad"}) push(payload);
     work_on_graphs();
-    ASSERT_TRUE(eventually_reported(Event::Kind::settled, 4));
+    ASSERT_TRUE(eventually_reported(Event::Type::settled, 4));
     workers.emplace(database().url(), options().clock(shifted))
         .subscribe(table, "q", [](Text) {})
         .keep_dead(10s);
@@ -373,12 +372,15 @@ TEST_P(WrongClocks, of_a_producer_shorten_no_deadline_or_window) {
     Broker producer(database().url(), options().clock(shifted));
     const auto id =
         Publisher<std::string>(producer, table, "q")
-            .push_unique(
-                "k", "code", {.window = 5min, .push = {.keep_result = 1h, .expires = 5min}})
+            .push(
+                "code",
+                {.unique_key = "k", .unique_window = 5min, .keep_result = 1h, .expires = 5min})
             .id;
     work_on_graphs();
     EXPECT_EQ(value_of(id), "code");
-    EXPECT_EQ(publisher->push_unique("k", "", {.window = 5min}).outcome, PushOutcome::duplicate);
+    EXPECT_EQ(
+        publisher->push("", {.unique_key = "k", .unique_window = 5min}).outcome,
+        PushOutcome::duplicate);
 }
 
 using WrongHostClock = Endings;
@@ -402,16 +404,15 @@ TEST_P(WrongHostClock, is_corrected_by_a_push_and_by_the_poll) {
     auto producer = broker();
     EXPECT_EQ(
         value_of(Publisher<std::string>(producer, table, "q")
-                     .push("code", {.keep_result = 1h, .expires = 5min})),
+                     .push("code", {.keep_result = 1h, .expires = 5min})
+                     .id),
         "code");
 }
 
 class ResultsOfReusedIds : public Endings {
 protected:
     void reuse(const Id& id, Text payload) {
-        push(
-            payload,
-            {.columns = {{"id", std::get<std::int64_t>(id)}, {"created_at", Clock().now() + 1h}}});
+        push(payload, {.columns = {{"id", id.integer()}, {"created_at", Clock().now() + 1h}}});
     }
     // A saga awaits a child, after the signal "go".
     void work_on_sagas() {

@@ -27,11 +27,13 @@ protected:
     [[nodiscard]] Publisher<std::string> publisher() { return {*client, *table, "q"}; }
     [[nodiscard]] WorkflowClient workflows() { return {*client, *table}; }
     Id push(const std::string& address, const std::string& kind = "mail") {
-        return publisher().push(
-            address, {.kind = kind,
-                      .headers = R"({"to": ")" + address + "\"}",
-                      .partition_key = address,
-                      .keep_result = 1h});
+        return publisher()
+            .push(
+                address, {.kind = kind,
+                          .headers = R"({"to": ")" + address + "\"}",
+                          .partition_key = address,
+                          .keep_result = 1h})
+            .id;
     }
     // The handler copies the payload to every place that it can write.
     [[nodiscard]] Broker start_worker() {
@@ -84,7 +86,7 @@ ROWQ_EVERY_CASE(ErasingBesideWorkers);
 
 TEST_P(Erasing, a_deletion_keeps_no_contents) {
     admin->delete_job(push(ada));
-    publisher().push_unique(ada, ada);
+    publisher().push(ada, {.unique_key = ada});
     admin->delete_all({.queue = "q"});
     EXPECT_EQ(admin->history().runs.size(), 2U);
     EXPECT_EQ(places_of(ada), nowhere);
@@ -94,8 +96,8 @@ TEST_P(Erasing, leaves_the_address_in_no_table) {
     const auto add_jobs = [&](const std::string& address, int records) {
         const Ids ids{
             push(address), push(address, "die"), push(address, "wait"),
-            publisher().push_unique(address, address, {.window = 1h}).id,
-            publisher().push(address, {.delay = 1h, .partition_key = address})};
+            publisher().push(address, {.unique_key = address, .unique_window = 1h}).id,
+            publisher().push(address, {.delay = 1h, .partition_key = address}).id};
         run_until_records(records);
         workflows().send_signal(ids[2], "unread", address);
         return ids;
@@ -171,7 +173,7 @@ TEST_P(ErasingBesideWorkers, skips_a_running_job_and_keeps_its_steps) {
         eventually([&] { return !admin->erase({.ids = {id}, .dry_run = true}).skipped.empty(); }));
 
     gate.open();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(admin->erase({.search = ada}).erased, Ids{id});
     EXPECT_EQ(places_of(ada), nowhere);
 }

@@ -161,7 +161,7 @@ protected:
                 if (activity != AtDemotion::idle) insert(old.session(), {.account = table}, table);
                 auto& worker = workers.emplace_back(old.url(), table, claim, activity);
                 ASSERT_TRUE(eventually([&] {
-                    return worker.runs > 0 || worker.recorder->count(Event::Kind::idle) > 0;
+                    return worker.runs > 0 || worker.recorder->count(Event::Type::idle) > 0;
                 }));
             }
         }
@@ -172,7 +172,7 @@ protected:
         ASSERT_TRUE(eventually([&] {
             return session().number("SELECT count(*) FROM " + worker.table) == 0;
         })) << worker.recorder->troubles();
-        EXPECT_EQ(worker.recorder->count(Event::Kind::failed), 0U);
+        EXPECT_EQ(worker.recorder->count(Event::Type::failed), 0U);
         // A PostgreSQL transaction that began before the demotion still commits on the old server.
         const bool acked_on_old = postgres() && worker.strategy == ClaimStrategy::row_lock;
         if (worker.activity == AtDemotion::running_transaction) {
@@ -210,7 +210,7 @@ protected:
         if (outage) {
             for (auto& worker : workers)
                 ASSERT_TRUE(eventually([&] {
-                    return !worker.recorder->all(Event::Kind::error).empty();
+                    return !worker.recorder->all(Event::Type::error).empty();
                 })) << worker.table;
             EXPECT_TRUE(push().value().retryable());
             old.route_to_successor();
@@ -260,7 +260,7 @@ TEST_P(ReadOnlyErrors, count_against_a_handler_that_made_its_own_transaction_rea
         .max_attempts(1)
         .dead_letter("dead");
     worker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter));
     EXPECT_EQ(runs, 1);
 }
 

@@ -31,8 +31,8 @@ protected:
     }
     void run_until_dead(Broker& worker, std::size_t dead) {
         worker.start();
-        ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter, dead)) << recorder->troubles();
-        EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
+        ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter, dead)) << recorder->troubles();
+        EXPECT_EQ(recorder->count(Event::Type::error), 0U) << recorder->troubles();
     }
 };
 ROWQ_CASES(FailureHistory, cross_section());
@@ -129,13 +129,13 @@ TEST_P(FailureHistory, attempts_and_delays_are_kept_in_memory_without_their_colu
         .poll_interval(often);
     run_until_dead(worker, 1);
     session().run("UPDATE jobs SET failed_at = NULL WHERE id = 2");
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter, 2));
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter, 2));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     std::string attempts;
     for (const auto& entry : history(2)) attempts += entry.at("attempt").dump();
     EXPECT_EQ(attempts, "123123");
-    EXPECT_EQ(recorder->count(Event::Kind::started), 8U);
-    EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "counts max_attempts in memory"));
+    EXPECT_EQ(recorder->count(Event::Type::started), 8U);
+    EXPECT_TRUE(recorder->has_said(Event::Type::warning, "counts max_attempts in memory"));
 }
 
 }} // namespace rowq::test

@@ -48,11 +48,11 @@ TEST_P(Failures, are_reported_and_retried_with_backoff_and_jitter) {
         .poll_interval(often)
         .backoff(1h, 10h);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after, 20)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::retry_after, 20)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(count("attempt = 2 AND locked_until IS NULL"), 20);
     std::set<std::int64_t> delays;
-    for (const RecordedEvent& recorded : recorder->all(Event::Kind::failed)) {
+    for (const RecordedEvent& recorded : recorder->all(Event::Type::failed)) {
         EXPECT_EQ(recorded.text, "mail server down");
         ASSERT_TRUE(recorded.outcome);
         EXPECT_GE(recorded.outcome->delay(), 30min);
@@ -72,8 +72,8 @@ TEST_P(Failures, backoff_grows_up_to_the_maximum) {
         .poll_interval(often)
         .backoff(1min, 1h);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after, 2)) << recorder->troubles();
-    for (const RecordedEvent& recorded : recorder->all(Event::Kind::failed)) {
+    ASSERT_TRUE(eventually_settled(Outcome::Type::retry_after, 2)) << recorder->troubles();
+    for (const RecordedEvent& recorded : recorder->all(Event::Type::failed)) {
         const auto longest = recorded.row == "1" ? 4min : 60min;
         EXPECT_LE(recorded.outcome->delay(), longest) << recorded.row;
         EXPECT_GE(recorded.outcome->delay(), longest / 2) << recorded.row;
@@ -93,7 +93,7 @@ TEST_P(Failures, are_retried_without_retry_after) {
         .backoff(30ms, 30ms)
         .poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     EXPECT_EQ(runs, 3);
 }
 
@@ -109,7 +109,7 @@ TEST_P(Failures, follow_the_policy_which_sees_error_and_delivery) {
             return drop();
         });
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::drop)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(seen, "ping1/2");
     EXPECT_EQ(count(), 0);
@@ -125,10 +125,10 @@ TEST_P(Failures, of_the_policy_itself_fall_back_to_the_default) {
             throw std::runtime_error("second");
         });
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::retry_after)) << recorder->troubles();
     EXPECT_GE(rest(), 1'600);
     bool warned = false;
-    for (const RecordedEvent& recorded : recorder->all(Event::Kind::warning))
+    for (const RecordedEvent& recorded : recorder->all(Event::Type::warning))
         warned |= recorded.text.find("second") != std::string::npos;
     EXPECT_TRUE(warned);
 }
@@ -141,7 +141,7 @@ TEST_P(Failures, non_standard_exception_from_the_policy_falls_back_to_the_defaul
         .backoff(1h, 1h)
         .on_failure([](const std::exception&, const Delivery&) -> Outcome { throw 42; });
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::retry_after)) << recorder->troubles();
 }
 
 TEST_P(Failures, include_non_standard_exceptions) {
@@ -158,9 +158,9 @@ TEST_P(Failures, include_non_standard_exceptions) {
         .max_attempts(1)
         .dead_letter("failed");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::failed), 1U);
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::failed), 1U);
 }
 
 TEST_P(Failures, messages_are_sanitized_and_truncated) {
@@ -177,8 +177,8 @@ TEST_P(Failures, messages_are_sanitized_and_truncated) {
         .max_attempts(1)
         .dead_letter("failed");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter));
-    const std::string text = recorder->all(Event::Kind::failed).at(0).text;
+    ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter));
+    const std::string text = recorder->all(Event::Type::failed).at(0).text;
     EXPECT_LE(text.size(), 100'000U);
     EXPECT_TRUE(std::none_of(text.begin(), text.end(), [](char c) {
         return static_cast<unsigned char>(c) < ' ';
@@ -199,8 +199,8 @@ TEST_P(Failures, of_one_row_do_not_strand_the_others_of_its_claim) {
         .poll_interval(often)
         .backoff(1h, 1h);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 9)) << recorder->troubles();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::retry_after, 1));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 9)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::retry_after, 1));
     EXPECT_EQ(session().column("SELECT id FROM jobs"), std::vector<std::string>{"4"});
     EXPECT_EQ(count("locked_until IS NOT NULL"), 0);
 }
@@ -221,7 +221,7 @@ TEST_P(Failures, exception_during_settlement_is_reported_and_the_job_redelivered
         .poll_interval(often)
         .backoff(1ms, 1ms);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     const auto errors = recorder->errors(ErrorCode::database);
     ASSERT_GE(errors.size(), 2U);
     for (const RecordedEvent& recorded : errors) {
@@ -247,7 +247,7 @@ TEST_P(Failures, settle_wraps_any_exception_in_error) {
         .poll_interval(often)
         .backoff(1ms, 1ms);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     ASSERT_TRUE(error);
     EXPECT_EQ(error->job_id(), std::optional<Id>(Id{std::int64_t{1}}));
 }
@@ -267,7 +267,7 @@ TEST_P(Failures, exception_while_destroying_a_delivery_is_reported) {
             })
         .poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     EXPECT_EQ(recorder->errors(ErrorCode::database).size(), 1U);
 }
 

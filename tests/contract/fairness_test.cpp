@@ -129,7 +129,7 @@ TEST_P(Fairness, keys_take_turns_by_weight) {
     ASSERT_TRUE(eventually([&] { return started().size() >= 20; })) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(shares(started(), 20), "-4 a4 b12") << started();
-    EXPECT_EQ(recorder->count(Event::Kind::warning), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::warning), 0U);
 }
 
 // The job arrives through plain SQL, so the broker is not notified. The handler is slow enough that
@@ -157,7 +157,7 @@ TEST_P(Fairness, runs_the_jobs_of_one_key_side_by_side) {
     broker.start();
     EXPECT_TRUE(eventually([&] { return started() == "aaa"; })) << recorder->troubles();
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 3));
 }
 
 TEST_P(Fairness, passes_keys_whose_jobs_run_elsewhere) {
@@ -170,7 +170,7 @@ TEST_P(Fairness, passes_keys_whose_jobs_run_elsewhere) {
     Broker broker = this->broker();
     record(broker, tenants()).fair();
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::idle)) << recorder->troubles();
     EXPECT_EQ(started(), "cc");
     elsewhere.release(std::move(second));
     EXPECT_TRUE(eventually([&] { return started() == "ccb"; }));
@@ -228,7 +228,7 @@ TEST_P(Fairness, two_brokers_run_every_job_once) {
     for (Broker* each : {&first, &second}) record(*each, tenants(), count_run).fair().workers(3);
     first.start();
     second.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 70)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 70)) << recorder->troubles();
     first.stop();
     second.stop();
     EXPECT_EQ(runs.size(), 70U);
@@ -289,7 +289,7 @@ TEST_P(FairLeases, warn_with_the_ddl_of_a_missing_index) {
     const auto table = tenants({.processed_at = true, .partition_key = true});
     EXPECT_EQ(drain_fairly(table), "aba");
     const auto about_keys = [&] {
-        auto warnings = recorder->all(Event::Kind::warning);
+        auto warnings = recorder->all(Event::Type::warning);
         std::erase_if(warnings, [](const auto& one) {
             return one.text.find("one partition key") == std::string::npos;
         });

@@ -27,7 +27,7 @@ protected:
                     if (running_.fetch_add(1) > 0) overlap = true;
                     {
                         const std::lock_guard lock(mutex_);
-                        started_.push_back(std::get<std::int64_t>(delivery.id()));
+                        started_.push_back(delivery.id().integer());
                     }
                     const auto outcome = handler(delivery);
                     --running_;
@@ -46,8 +46,8 @@ protected:
 
     // Waits until three more claims have found nothing.
     [[nodiscard]] bool waits_on() {
-        const auto waited = recorder->count(Event::Kind::idle);
-        return eventually_reported(Event::Kind::idle, waited + 3);
+        const auto waited = recorder->count(Event::Type::idle);
+        return eventually_reported(Event::Type::idle, waited + 3);
     }
 
     std::atomic<bool> overlap = false;
@@ -92,7 +92,7 @@ TEST_P(Fifo, jobs_of_a_group_run_serially_in_order_across_brokers) {
     one.start();
     other.start();
     insert_range(session(), 1, rows);
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, rows)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, rows)) << recorder->troubles();
     const auto order = started();
     ASSERT_EQ(order.size(), static_cast<std::size_t>(rows));
     EXPECT_TRUE(std::ranges::is_sorted(order));
@@ -111,7 +111,7 @@ TEST_P(Fifo, a_higher_priority_job_waits_for_the_job_in_flight) {
     add({.id = 6, .priority = -1});
     add({.id = 7});
     idle.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 3));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle, 3));
     EXPECT_EQ(started(), Ids{5});
     gate.open();
     EXPECT_TRUE(eventually_started({5, 6, 7})) << recorder->troubles();
@@ -135,7 +135,7 @@ TEST_P(Fifo, a_retry_keeps_the_head_and_a_delayed_one_lets_others_pass) {
     for (const int id : {1, 2, 3}) add({.id = id});
     Broker broker = this->broker();
     work(broker, [](const Delivery& delivery) {
-        const auto id = std::get<std::int64_t>(delivery.id());
+        const auto id = delivery.id().integer();
         if (delivery.attempt() > (id == 1 ? 2 : 1)) return ack();
         return id == 1 ? retry() : id == 2 ? retry_after(1ms) : ack();
     });
@@ -167,9 +167,9 @@ TEST_P(Fifo, groups_run_concurrently) {
     for (const char* group : {"q", "other"})
         broker.subscribe(fifo(), group, [&](const std::string&) { gate.wait(); });
     broker.start();
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 2));
+    EXPECT_TRUE(eventually_reported(Event::Type::started, 2));
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2));
 }
 
 TEST_P(Fifo, a_finished_row_does_not_block_its_group) {
@@ -182,7 +182,7 @@ TEST_P(Fifo, a_finished_row_does_not_block_its_group) {
             jobs({.processed_at = true, .fifo = true}), "q", [&](const std::string&) { ++runs; })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     EXPECT_EQ(runs, 2);
     EXPECT_EQ(count("processed_at IS NOT NULL"), 2);
 }
@@ -205,10 +205,10 @@ TEST_P(FifoOnMysql, group_names_follow_the_column_collation) {
     ASSERT_TRUE(eventually_started({1}));
     add({.id = 2, .priority = -1});
     idle.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 3));
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+    ASSERT_TRUE(eventually_reported(Event::Type::idle, 3));
+    EXPECT_EQ(recorder->count(Event::Type::started), 1U);
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2));
 }
 
 using FifoByLease = Fifo;
@@ -222,7 +222,7 @@ TEST_P(FifoByLease, recommends_an_index_to_find_the_job_in_flight) {
         work(broker, [](const Delivery&) { return ack(); });
         broker.start();
         std::vector<std::string> texts;
-        for (const auto& warning : recorded->all(Event::Kind::warning))
+        for (const auto& warning : recorded->all(Event::Type::warning))
             texts.push_back(warning.text);
         return texts;
     };
@@ -246,7 +246,7 @@ protected:
                         const std::lock_guard lock(mutex_);
                         if (!running_.insert(delivery.queue()).second) overlap = true;
                         most = std::max(most, running_.size());
-                        started_[delivery.queue()].push_back(std::get<std::int64_t>(delivery.id()));
+                        started_[delivery.queue()].push_back(delivery.id().integer());
                         order_.push_back(delivery.queue());
                     }
                     handler(delivery);
@@ -286,7 +286,7 @@ TEST_P(AllQueues, groups_run_concurrently_and_each_in_order_across_brokers) {
     other.start();
     for (int id = 1; id <= groups * rows; ++id)
         add({.id = id, .queue = "\xF0\x9F\x98\x80'\\" + std::to_string(id % groups)});
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, groups * rows)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, groups * rows)) << recorder->troubles();
     const auto started = this->started();
     ASSERT_EQ(started.size(), static_cast<std::size_t>(groups));
     for (const auto& [group, ids] : started) {
@@ -310,10 +310,10 @@ TEST_P(FifoAllByLease, an_ended_lease_is_cleared_before_another_row_of_its_group
     Broker broker = this->broker();
     work_all(broker, [&](const Delivery&) { gate.wait(); });
     broker.start();
-    ASSERT_TRUE(eventually([&] { return recorder->count(Event::Kind::started) == 1; }));
+    ASSERT_TRUE(eventually([&] { return recorder->count(Event::Type::started) == 1; }));
     EXPECT_EQ(session().number("SELECT id FROM jobs WHERE locked_until IS NOT NULL"), 2);
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2));
 }
 
 TEST_P(AllQueues, a_group_that_is_stuck_or_full_delays_no_other) {
@@ -327,13 +327,13 @@ TEST_P(AllQueues, a_group_that_is_stuck_or_full_delays_no_other) {
         if (delivery.queue() == "a_stuck") gate.wait();
     }).workers(2);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 23)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 23)) << recorder->troubles();
     EXPECT_EQ(started()["a_stuck"], Ids{21});
     const auto order = this->order();
     const auto last_small = std::find(order.rbegin(), order.rend(), "c33");
     EXPECT_GE(last_small - order.rbegin(), 10) << "small groups waited for the full one";
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 25));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 25));
 }
 
 TEST_P(AllQueues, skips_a_group_that_another_subscription_is_running) {
@@ -343,11 +343,11 @@ TEST_P(AllQueues, skips_a_group_that_another_subscription_is_running) {
     work(single, [&](const Delivery&) { return gate.wait(), ack(); });
     work_all(all, [](const Delivery&) {});
     single.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     add({.id = 2, .priority = -1});
     add({.id = 3, .queue = "other"});
     all.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     ASSERT_TRUE(waits_on());
     EXPECT_EQ(order(), std::vector<std::string>{"other"});
     gate.open();
@@ -379,7 +379,7 @@ TEST_P(AllQueues, a_locked_head_does_not_delay_other_groups) {
     Broker broker = this->broker();
     work_all(broker, [](const Delivery&) {}).poll_interval(1h);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, sqlite() ? 3 : 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, sqlite() ? 3 : 2)) << recorder->troubles();
     if (!sqlite()) other->run("COMMIT");
 }
 
@@ -408,9 +408,9 @@ TEST_P(AllQueues, visits_more_groups_than_one_scan_returns) {
     Broker broker = this->broker();
     work_all(broker, [](const Delivery&) {});
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     add({.id = 500, .queue = "g1000"});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
 }
 
 TEST_P(AllQueues, a_delayed_job_holds_up_no_group_or_key) {

@@ -16,7 +16,7 @@ protected:
         return delivery.attempt() > 1 ? ack() : retry();
     }
     [[nodiscard]] bool eventually_acked(int rows) {
-        return eventually_settled(Outcome::Kind::ack, static_cast<std::size_t>(rows));
+        return eventually_settled(Outcome::Type::ack, static_cast<std::size_t>(rows));
     }
 };
 

@@ -245,7 +245,7 @@ TEST_P(FinishedFifoRows, do_not_hide_groups_behind_a_large_blocked_one) {
     Broker worker = broker();
     worker.subscribe(jobs(roles), all_queues, [](const std::string&) {}).poll_interval(often);
     worker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 6)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 6)) << recorder->troubles();
 }
 
 using FinishedRowsInFullIndex = FinishedRows;

@@ -78,12 +78,12 @@ TEST_P(FleetCostOnPostgres, of_steady_traffic_is_a_claim_for_several_jobs) {
         session().run("NOTIFY jobs, '" + queue + "'");
     };
     EXPECT_TRUE(eventually([&] {
-        const auto before = recorder->count(Event::Kind::claimed);
+        const auto before = recorder->count(Event::Type::claimed);
         for (int i = 0; i < 100; ++i) push("q"), std::this_thread::sleep_for(5ms);
-        return recorder->count(Event::Kind::claimed) - before < 50;
+        return recorder->count(Event::Type::claimed) - before < 50;
     }));
     push("quiet");
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, pushed));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, pushed));
     EXPECT_EQ(recorder->troubles(), "");
 }
 
@@ -101,7 +101,7 @@ TEST_P(FleetCostOnPostgres, of_a_job_is_one_claim_and_a_burst_still_reaches_ever
     for (int i = 0; i < 8; ++i) {
         auto& worker = fleet.emplace_back(relay.url(), options());
         const auto handler = [&](const std::string&, const Delivery& job) {
-            if (std::get<std::int64_t>(job.id()) > 100) gate.wait();
+            if (job.id().integer() > 100) gate.wait();
         };
         worker.subscribe(jobs(), "q", handler).workers(2).max_in_flight(2).poll_interval(5s);
         worker.start();
@@ -111,13 +111,13 @@ TEST_P(FleetCostOnPostgres, of_a_job_is_one_claim_and_a_burst_still_reaches_ever
         if (id == 51) before = relay.round_trips();
         add({.id = id});
         session().run("NOTIFY jobs, 'q'");
-        ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, static_cast<std::size_t>(id)));
+        ASSERT_TRUE(eventually_settled(Outcome::Type::ack, static_cast<std::size_t>(id)));
     }
     EXPECT_LE((relay.round_trips() - before) / 50.0, 5)
         << "a claim by each process would make it 9";
     insert_range(session(), 101, 116);
     session().run("NOTIFY jobs, 'q'");
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 116));
+    EXPECT_TRUE(eventually_reported(Event::Type::started, 116));
     gate.open();
 }
 
@@ -131,11 +131,11 @@ TEST_P(FleetCostOnPostgres, leaves_a_connection_for_renewals_while_handlers_take
         .workers(8)
         .lease(2s);
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     const auto later = session().one("SELECT max(locked_until) + interval '2 s' FROM jobs");
     EXPECT_TRUE(eventually([&] { return count("locked_until > '" + later + "'") > 0; }));
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 8)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 8)) << recorder->troubles();
 }
 
 TEST_P(FleetCostOnPostgres, is_awaited_while_the_server_is_full) {
@@ -147,7 +147,7 @@ TEST_P(FleetCostOnPostgres, is_awaited_while_the_server_is_full) {
         Broker worker(database().url() + "&user=" + role, options());
         worker.subscribe(jobs(), "q", [](const std::string&) {}).drain();
         const std::jthread running([&] { EXPECT_NO_THROW(worker.run()); });
-        EXPECT_TRUE(eventually_reported(Event::Kind::warning));
+        EXPECT_TRUE(eventually_reported(Event::Type::warning));
         session().run("ALTER ROLE " + role + " CONNECTION LIMIT 1");
     }
     EXPECT_EQ(count(), 0);

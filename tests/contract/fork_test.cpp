@@ -87,10 +87,10 @@ TEST_P(Fork, rejects_an_inherited_publisher_and_broker) {
             return false;
         parent = broker();
         publisher = Publisher<std::string>(parent, jobs(), "q");
-        return to_string(publisher.push("child")) == "2";
+        return to_string(publisher.push("child").id) == "2";
     });
     ASSERT_EQ(child.wait(), 0);
-    EXPECT_EQ(to_string(publisher.push("after")), "3");
+    EXPECT_EQ(to_string(publisher.push("after").id), "3");
 }
 
 TEST_P(Fork, allows_new_brokers_in_children_of_a_busy_parent) {
@@ -138,15 +138,15 @@ TEST_P(Fork, does_not_forward_signals_or_stop_requests_to_the_parent) {
         const std::stop_callback end(stop, [&] { parent.request_stop(); });
         parent.run();
     });
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
     ForkedChild child([&] {
         parent.request_stop();
         return std::raise(SIGTERM) == 0;
     });
     ASSERT_EQ(child.wait(), SIGTERM);
     add({});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
-    EXPECT_EQ(recorder->count(Event::Kind::stopping), 0U);
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
+    EXPECT_EQ(recorder->count(Event::Type::stopping), 0U);
 }
 
 TEST_P(Fork, does_not_keep_the_locks_of_a_crashed_parent) {
@@ -168,7 +168,7 @@ TEST_P(Fork, does_not_keep_the_locks_of_a_crashed_parent) {
     auto successor = broker();
     successor.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     successor.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
     for (const int end : lifeline) ::close(end);
 }
 
@@ -187,7 +187,7 @@ TEST_P(Fork, keeps_the_child_out_of_the_transaction_and_the_worker_loop) {
         EXPECT_TRUE(WIFEXITED(status));
     });
     parent.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(session().number("SELECT count(*) FROM effects"), 1);
 }
 
@@ -211,7 +211,7 @@ TEST_P(ForkWithJob, leaves_the_job_with_the_parent) {
     EXPECT_EQ(count(), 1);
     job->settle(ack());
     EXPECT_EQ(count(), 0);
-    EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::error), 0U) << recorder->troubles();
 }
 
 }} // namespace rowq::test

@@ -28,7 +28,7 @@ TEST_P(Snoozing, delays_a_job_without_using_an_attempt) {
         .dead_letter("dead")
         .poll_interval(often);
     worker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::snooze, 3)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::snooze, 3)) << recorder->troubles();
     EXPECT_EQ(
         count(
             "queue = 'q' AND attempt = 1 AND locked_until IS NULL AND " +
@@ -48,17 +48,17 @@ TEST_P(Snoozing, works_in_a_batch) {
     });
     worker.start();
     ASSERT_TRUE(
-        eventually_settled(Outcome::Kind::snooze) && eventually_settled(Outcome::Kind::ack));
+        eventually_settled(Outcome::Type::snooze) && eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(count("attempt = 1 AND " + seconds_until(database(), "retry_after") + " > 3000"), 1);
 }
 
 TEST_P(Snoozing, and_other_events_carry_wait_and_run_times) {
     struct Timings final : Observer {
         void on(const Event& event) noexcept override {
-            if (event.kind == Event::Kind::claimed && event.claim_time > 0us) ++seen;
-            if (event.kind == Event::Kind::started && event.wait_time > 24h && !event.run_time)
+            if (event.type == Event::Type::claimed && event.claim_time > 0us) ++seen;
+            if (event.type == Event::Type::started && event.wait_time > 24h && !event.run_time)
                 ++seen;
-            if (event.kind == Event::Kind::settled && event.run_time >= 20ms) ++seen;
+            if (event.type == Event::Type::settled && event.run_time >= 20ms) ++seen;
         }
         std::atomic<int> seen = 0;
     };
@@ -105,10 +105,10 @@ TEST_P(HandlerOptions, a_timeout_fires_the_stop_token_and_fails_the_attempt) {
         .timeout(30ms, 1h)
         .backoff(1h, 1h);
     worker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after));
-    EXPECT_TRUE(recorder->has_said(Event::Kind::failed, "timed out after 30 ms"));
-    EXPECT_TRUE(eventually_reported(Event::Kind::timed_out));
-    EXPECT_EQ(recorder->count(Event::Kind::stuck), 0U);
+    ASSERT_TRUE(eventually_settled(Outcome::Type::retry_after));
+    EXPECT_TRUE(recorder->has_said(Event::Type::failed, "timed out after 30 ms"));
+    EXPECT_TRUE(eventually_reported(Event::Type::timed_out));
+    EXPECT_EQ(recorder->count(Event::Type::stuck), 0U);
     EXPECT_EQ(count("attempt = 2"), 1);
 }
 
@@ -125,15 +125,15 @@ TEST_P(HandlerOptions, a_handler_that_ignores_its_timeout_is_stuck_until_it_retu
         .timeout(10ms, 20ms);
     EXPECT_TRUE(worker.health().live && !worker.health().ready);
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::stuck));
+    ASSERT_TRUE(eventually_reported(Event::Type::stuck));
     EXPECT_EQ(worker.health().subscriptions.at(0).stuck, 1U);
     EXPECT_FALSE(worker.health().live);
     proceed = true;
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_TRUE(worker.health().live && worker.health().ready);
     worker.stop();
     EXPECT_EQ(worker.health().state, Health::State::stopped);
-    EXPECT_EQ(recorder->count(Event::Kind::stuck), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::stuck), 1U);
 }
 
 TEST_P(HandlerOptions, middleware_runs_in_order_and_may_replace_the_outcome) {
@@ -143,7 +143,7 @@ TEST_P(HandlerOptions, middleware_runs_in_order_and_may_replace_the_outcome) {
         {[&](HandleCall& call, const auto& next) {
              trace += "outer" + call.jobs.at(0).headers;
              next();
-             trace += to_string(call.jobs[0].outcome.value().kind());
+             trace += to_string(call.jobs[0].outcome.value().type());
          },
          [&](HandleCall& call, const auto& next) {
              trace += " inner ";
@@ -152,7 +152,7 @@ TEST_P(HandlerOptions, middleware_runs_in_order_and_may_replace_the_outcome) {
          }});
     worker.subscribe(jobs(), "q", [](const std::string&) { return retry(); });
     worker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::drop));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop));
     EXPECT_EQ(trace, R"(outer{"a":1} inner drop)");
 }
 
@@ -171,7 +171,7 @@ TEST_P(HandlerOptions, middleware_that_absorbs_an_exception_does_not_commit_its_
         throw std::runtime_error("half done");
     });
     worker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::drop));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop));
     EXPECT_EQ(session().number("SELECT count(*) FROM ledger"), 0);
 }
 
@@ -184,9 +184,9 @@ TEST_P(HandlerOptions, middleware_mistakes_fail_the_job_instead_of_losing_it) {
     }});
     worker.subscribe(jobs(), "q", [](const std::string&) {}).backoff(1h, 1h);
     worker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after, 2));
-    EXPECT_TRUE(recorder->has_said(Event::Kind::failed, "without an outcome"));
-    EXPECT_TRUE(recorder->has_said(Event::Kind::failed, "next twice"));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::retry_after, 2));
+    EXPECT_TRUE(recorder->has_said(Event::Type::failed, "without an outcome"));
+    EXPECT_TRUE(recorder->has_said(Event::Type::failed, "next twice"));
 }
 
 TEST_P(HandlerOptions, a_broker_is_not_ready_while_its_claims_fail) {

@@ -26,7 +26,7 @@ protected:
     }
     Id push(const std::optional<std::string>& kind, const std::string& payload = "1") {
         auto pusher = broker();
-        return Publisher<std::string>(pusher, table(), "q").push(payload, {.kind = kind});
+        return Publisher<std::string>(pusher, table(), "q").push(payload, {.kind = kind}).id;
     }
     void drain(const Kinds& kinds, const Table<void>& from) {
         auto worker = broker();
@@ -35,7 +35,7 @@ protected:
     }
     void drain(const Kinds& kinds) { drain(kinds, table()); }
     [[nodiscard]] bool warned(const std::string& text) const {
-        return std::ranges::any_of(recorder->all(Event::Kind::warning), [&](const auto& event) {
+        return std::ranges::any_of(recorder->all(Event::Type::warning), [&](const auto& event) {
             return event.text.find(text) != std::string::npos;
         });
     }
@@ -59,7 +59,7 @@ TEST_P(JobKinds, reach_typed_handlers_by_their_exact_name_or_alias) {
     EXPECT_EQ(sum, 14);
     EXPECT_EQ(seen, odd + "text");
     EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL AND failed_at IS NULL"), 4);
-    EXPECT_EQ(recorder->count(Event::Kind::released), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::released), 0U);
     EXPECT_TRUE(warned("of the kind \"other\""));
     EXPECT_TRUE(warned("without a kind"));
 
@@ -77,7 +77,7 @@ TEST_P(JobKinds, that_are_unknown_starve_no_others) {
     Kinds kinds;
     kinds.add("known", succeed);
     drain(kinds);
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 50U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 50U);
     EXPECT_EQ(count("attempt = 1"), 3'000);
 }
 
@@ -102,11 +102,11 @@ TEST_P(JobKinds, that_are_unknown_are_not_locked_by_the_claims_that_pass_them) {
     new_kinds.add("new", succeed);
     old_worker.subscribe(table(), "q", old_kinds);
     old_worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     auto new_worker = broker();
     new_worker.subscribe(table(), "q", new_kinds).poll_interval(often);
     new_worker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2));
     gate.open();
     old_worker.stop();
 }
@@ -151,11 +151,11 @@ TEST_P(JobKinds, have_their_own_attempts_backoff_timeout_and_middleware) {
     auto worker = broker();
     worker.subscribe(table(), "q", kinds).max_attempts(4).backoff(0ms, 0ms).poll_interval(often);
     worker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter, 3)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter, 3)) << recorder->troubles();
     worker.stop();
     EXPECT_EQ(counter->kinds, "twice twice ");
-    EXPECT_EQ(recorder->count(Event::Kind::started), 2U + 4 + 1 + 1);
-    EXPECT_EQ(recorder->count(Event::Kind::timed_out), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 2U + 4 + 1 + 1);
+    EXPECT_EQ(recorder->count(Event::Type::timed_out), 1U);
     EXPECT_EQ(
         count("failed_at IS NULL AND retry_after > " + instant_from_now(database(), 3'000)), 1);
 }
@@ -167,8 +167,8 @@ TEST_P(JobKinds, give_up_after_25_attempts_by_default_but_run_older_jobs_once_mo
     auto worker = broker();
     worker.subscribe(table(), "q", fail).poll_interval(often);
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::settled, 3));
-    EXPECT_EQ(recorder->count(Event::Kind::started), 3U);
+    ASSERT_TRUE(eventually_reported(Event::Type::settled, 3));
+    EXPECT_EQ(recorder->count(Event::Type::started), 3U);
     EXPECT_EQ(count("id > 1 AND failed_at IS NOT NULL"), 2);
     EXPECT_EQ(count("id = 1 AND retry_after > " + instant_from_now(database(), 11 * 3'600)), 1);
 }
@@ -205,11 +205,11 @@ TEST_P(JobKinds, are_optional_in_a_standard_table_of_an_older_version) {
     for (const std::string column : {"kind", "partition_key"})
         session().run("ALTER TABLE rowq_jobs DROP COLUMN " + column);
     const auto standard = standard_table({.claim = strategy()});
-    const Id id = Publisher<std::string>(worker, standard, "q").push("1");
+    const Id id = Publisher<std::string>(worker, standard, "q").push("1").id;
     EXPECT_TRUE(Admin(worker, standard).show(id));
     worker.subscribe(standard, "q", succeed).drain();
     worker.run();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 1U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 1U);
 
     Kinds kinds;
     kinds.add("any", succeed);

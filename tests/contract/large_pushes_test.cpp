@@ -35,7 +35,8 @@ protected:
     [[nodiscard]] std::vector<Id> push(
         Broker& broker, const std::vector<int>& numbers, std::function<void(int)> before) {
         return Publisher<int, Encoded>(broker, jobs(), "q", {std::move(before)})
-            .push_many(numbers, {.priority = 3, .headers = R"({"a": "b"})"});
+            .push_many(numbers, {.priority = 3, .headers = R"({"a": "b"})"})
+            .ids;
     }
 
     void expect_each_once(const std::vector<int>& numbers, const std::vector<Id>& ids) {
@@ -83,7 +84,7 @@ TEST_P(LargePushes, return_caller_supplied_ids) {
         given.emplace_back(rows.back().id);
     }
     Broker broker = this->broker();
-    EXPECT_EQ(Publisher<Numbered>(broker, table, "q").push_many(rows), given);
+    EXPECT_EQ(Publisher<Numbered>(broker, table, "q").push_many(rows).ids, given);
     EXPECT_EQ(session().one("SELECT payload FROM jobs WHERE id = 9997"), "1");
 }
 

@@ -180,7 +180,7 @@ TEST_P(LimitedLeases, empty_polls_use_no_tokens_and_a_drain_waits_for_limited_jo
         .poll_interval(often)
         .drain();
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 5));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle, 5));
     insert_range(session(), 1, 3);
     session().run("DELETE FROM jobs WHERE id = 100");
     ASSERT_TRUE(eventually([&] { return count() == 1; }));
@@ -201,7 +201,7 @@ TEST_P(LimitedLeases, idle_workers_reserve_no_slots) {
     auto worker = broker();
     worker.subscribe(jobs(), "q", gated()).workers(8).poll_interval(10ms);
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 10));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle, 10));
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_limit_usage"), 0);
 }
 
@@ -212,7 +212,7 @@ TEST_P(LimitedLeases, the_backlog_of_one_service_leaves_a_slot_to_another) {
     const auto slow = [](const std::string&) { std::this_thread::sleep_for(20ms); };
     bulk.subscribe(jobs().where("priority = 0"), "q", slow).workers(2);
     bulk.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     add({.id = 1'000, .priority = -1});
     urgent.subscribe(jobs().where("priority < 0"), "q", gated());
     urgent.start();
@@ -230,7 +230,7 @@ TEST_P(LimitedLeases, each_key_has_its_own_rate_and_its_row_expires) {
         worker.start();
         ASSERT_TRUE(eventually([&] { return count() == 3 && status().reached == 3; }));
         EXPECT_TRUE(eventually_explains(9, "rate_limited"));
-        EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "account"));
+        EXPECT_TRUE(recorder->has_said(Event::Type::warning, "account"));
     }
     EXPECT_EQ(untouched(), 3);
     session().run("DELETE FROM jobs; UPDATE rowq_limit_usage SET expires_us = 1");
@@ -248,9 +248,9 @@ TEST_P(LimitedLeases, a_known_limit_fails_closed_without_its_tables) {
     worker.start();
     session().run("DROP TABLE rowq_limits; DROP TABLE rowq_limit_usage");
     add({.id = 1});
-    ASSERT_TRUE(eventually_reported(Event::Kind::error));
+    ASSERT_TRUE(eventually_reported(Event::Type::error));
     ASSERT_TRUE(
-        eventually([&] { return recorder->has_said(Event::Kind::warning, "rowq migrate"); }));
+        eventually([&] { return recorder->has_said(Event::Type::warning, "rowq migrate"); }));
     EXPECT_EQ(untouched(), 1);
 
     migrate(console(), {.table = "jobs"});
@@ -287,9 +287,9 @@ TEST_P(LimitedOnSqlite, a_subscription_that_cannot_enforce_a_limit_claims_nothin
     worker.start();
     admin().set_limit({.queue = "q", .per_partition_key = true, .concurrency = 1});
     ASSERT_TRUE(
-        eventually([&] { return recorder->has_said(Event::Kind::error, "no partition key"); }));
+        eventually([&] { return recorder->has_said(Event::Type::error, "no partition key"); }));
     add({.id = 1});
-    ASSERT_TRUE(eventually_reported(Event::Kind::error, recorder->count(Event::Kind::error) + 2));
+    ASSERT_TRUE(eventually_reported(Event::Type::error, recorder->count(Event::Type::error) + 2));
     EXPECT_EQ(untouched(), 1);
 
     auto late = broker();
@@ -310,7 +310,7 @@ TEST_P(LimitedOnSqlite, running_jobs_keep_their_slots_when_another_limit_cannot_
     ASSERT_TRUE(eventually([&] { return running.now() == 1; }));
     admin().set_limit({.queue = "q", .per_partition_key = true, .concurrency = 1});
     EXPECT_TRUE(
-        eventually([&] { return recorder->has_said(Event::Kind::error, "no partition key"); }));
+        eventually([&] { return recorder->has_said(Event::Type::error, "no partition key"); }));
     const auto expiry = [&] {
         return session().number("SELECT coalesce(max(expires_us), 0) FROM rowq_limit_usage");
     };
@@ -332,7 +332,7 @@ TEST_P(LimitedOnSqlite, only_jobs_that_start_use_tokens) {
     ASSERT_TRUE(eventually([&] { return count() <= 6; }));
     EXPECT_TRUE(eventually_explains(10, "rate_limited"));
     worker.stop();
-    EXPECT_GT(recorder->count(Event::Kind::released), 0U);
+    EXPECT_GT(recorder->count(Event::Type::released), 0U);
     EXPECT_EQ(count(), 6);
 }
 
@@ -372,7 +372,7 @@ TEST_P(LimitedLocks, slots_work_again_after_all_sessions_were_lost) {
     worker.start();
     ASSERT_TRUE(eventually([&] { return running.now() == 2; }));
     terminate_sessions(session());
-    ASSERT_TRUE(eventually_reported(Event::Kind::lost, 2));
+    ASSERT_TRUE(eventually_reported(Event::Type::lost, 2));
     // The handlers still run, so their slots are recorded again.
     EXPECT_TRUE(eventually([&] {
         std::int64_t slots = 0;

@@ -28,12 +28,12 @@ TEST_P(ListenerRecovery, listens_again_after_missed_probes) {
     worker.subscribe(describe(strategy(), {}, "other"), "q", [](const std::string&) {})
         .poll_interval(1s);
     worker.start();
-    ASSERT_TRUE(eventually([&] { return recorder->has_said(Event::Kind::warning, "polling"); }));
+    ASSERT_TRUE(eventually([&] { return recorder->has_said(Event::Type::warning, "polling"); }));
     suppressor->active = false;
     for (std::size_t job = 1; job <= 3; ++job) {
         add({.id = static_cast<long long>(job)});
         session().run("NOTIFY jobs, 'q'");
-        ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, job));
+        ASSERT_TRUE(eventually_settled(Outcome::Type::ack, job));
     }
 }
 

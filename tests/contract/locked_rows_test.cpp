@@ -34,14 +34,14 @@ TEST_P(LockedRows, are_settled_once_they_are_free_and_the_others_at_once) {
         .workers(rows)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started, rows));
+    ASSERT_TRUE(eventually_reported(Event::Type::started, rows));
     lock("1, 2, 50, 51, 99, 100");
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, rows - 6)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, rows - 6)) << recorder->troubles();
     EXPECT_EQ(count(), 6);
     unlock();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, rows)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::started), static_cast<std::size_t>(rows));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, rows)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::started), static_cast<std::size_t>(rows));
 }
 
 // Only one suspect runs at a time, but one whose ack is blocked no longer runs.
@@ -55,16 +55,16 @@ TEST_P(LockedRows, do_not_delay_a_job_with_few_attempts_left) {
         .dead_letter("failed")
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     lock("1");
     gate.open();
     add({.id = 2, .queue = "later", .attempt = 2});
     session().run("UPDATE jobs SET queue = 'q', locked_until = retry_after WHERE id = 2");
     add({.id = 3});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     EXPECT_EQ(session().one("SELECT id FROM jobs"), "1");
     unlock();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
 }
 
 // The worker need not wait to release a locked row, because its lease expires anyway.
@@ -81,11 +81,11 @@ TEST_P(LockedRows, do_not_block_the_worker_that_releases_them) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     lock("1");
     gate.open();
     add({.id = 2});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     unlock();
 }
 
@@ -106,16 +106,16 @@ TEST_P(SettledOneByOne, locked_rows_do_not_block_other_jobs) {
         .workers(workers)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started, workers));
+    ASSERT_TRUE(eventually_reported(Event::Type::started, workers));
     lock("1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12");
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, rows - 12)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, rows - 12)) << recorder->troubles();
     add({.id = rows + 1});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, rows - 11)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, rows - 11)) << recorder->troubles();
     EXPECT_EQ(count(), 12);
     unlock();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, rows + 1)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::started), static_cast<std::size_t>(rows + 1));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, rows + 1)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::started), static_cast<std::size_t>(rows + 1));
 }
 
 }} // namespace rowq::test

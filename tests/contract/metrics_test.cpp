@@ -79,7 +79,7 @@ TEST_P(Scrapes, count_events_and_pass_them_on) {
     EXPECT_TRUE(becomes(queue_series("rowq_workers_busy", "q"), 3));
     EXPECT_TRUE(becomes("rowq_ready", 1));
     may_finish = true;
-    EXPECT_TRUE(eventually_reported(Event::Kind::settled, 4)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Type::settled, 4)) << recorder->troubles();
     observed->stop();
 
     const auto text = exporter->text();
@@ -98,7 +98,7 @@ TEST(KindLabels, are_bounded) {
     const auto metrics = std::make_shared<Metrics>(nullptr);
     for (int i = 0; i < 120; ++i)
         metrics->on(
-            {.kind = Event::Kind::started,
+            {.type = Event::Type::started,
              .subscription = "q",
              .table = "jobs",
              .job_kind = std::to_string(i % 60)});
@@ -116,7 +116,8 @@ TEST_P(Scrapes, count_pushes_and_pruned_jobs) {
     migrate(*observed);
     add_unique_keys(database());
     const auto kept = jobs({.processed_at = true}).unique_key("unique_key");
-    Publisher<std::string>(*observed, kept, "q").push_many_unique({{"k", "a"}, {"k", "b"}});
+    Publisher<std::string>(*observed, kept, "q")
+        .push_many(std::vector<NewJob<std::string>>(2, {"a", {.unique_key = "k"}}));
     EXPECT_EQ(value(R"(rowq_unique_pushes_total{table="jobs",outcome="duplicate"})"), 1);
     Publisher<std::string>(*observed, kept, "other").push_many({"a", "b", "c"});
     EXPECT_EQ(value(R"(rowq_jobs_pushed_total{table="jobs",queue="q"})"), 1);

@@ -26,7 +26,7 @@ protected:
     }
     void expect_acks(std::size_t acks) {
         EXPECT_TRUE(eventually([&] {
-            return recorder->settled(Outcome::Kind::ack) >= acks || !recorder->troubles().empty();
+            return recorder->settled(Outcome::Type::ack) >= acks || !recorder->troubles().empty();
         }));
         EXPECT_EQ(recorder->troubles().substr(0, 500), "");
     }
@@ -139,7 +139,7 @@ TEST_P(MysqlProcedures, an_error_after_a_result_set_fails_the_call) {
     worker.start();
     ASSERT_TRUE(eventually([&] { return count() == 0 || !recorder->troubles().empty(); }));
     worker.stop();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::drop), 1U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::drop), 1U);
 }
 
 TEST_P(MysqlProcedures, a_custom_ack_may_return_result_sets) {
@@ -162,9 +162,9 @@ TEST_P(MysqlUnsignedIds, are_exact_from_push_to_ack) {
     Publisher<std::string> publisher(worker, jobs(), "q");
     std::vector<std::string> expected;
     for (std::uint64_t i = 0; i < 32; ++i) expected.push_back(std::to_string(first + i));
-    auto ids = publisher.push_many(expected);
+    auto ids = publisher.push_many(expected).ids;
     expected.push_back(std::to_string(first + 32));
-    ids.push_back(publisher.push(expected.back()));
+    ids.push_back(publisher.push(expected.back()).id);
     for (std::size_t i = 0; i < ids.size(); ++i) ASSERT_EQ(to_string(ids[i]), expected[i]);
 
     std::atomic<int> runs = 0;
@@ -184,7 +184,7 @@ TEST_P(MysqlUnsignedIds, are_exact_from_push_to_ack) {
         .poll_interval(often);
     worker.start();
     expect_acks(22);
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::retry_after, 11));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::retry_after, 11));
     worker.stop();
     EXPECT_EQ(runs, 33);
     EXPECT_EQ(count(), 11);
@@ -203,7 +203,7 @@ TEST_P(MysqlUnsignedIds, lists_do_not_match_neighbouring_ids) {
         .poll_interval(often)
         .drain();
     worker.run();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 5U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 5U);
     EXPECT_EQ(count(), 3);
 }
 

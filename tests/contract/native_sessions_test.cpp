@@ -25,7 +25,7 @@ protected:
         auto broker = this->broker();
         broker.subscribe(jobs(), "q", std::move(handler)).poll_interval(often);
         broker.start();
-        ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+        ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
         broker.stop();
     }
 };

@@ -30,13 +30,13 @@ TEST_P(Notifications, notification_starts_jobs_without_polling) {
     Broker broker = this->broker();
     never_poll(broker);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
     add({.id = 1});
     announce("q");
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     add({.id = 2});
     announce(""); // An empty payload wakes all queues.
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
 }
 
 TEST_P(Notifications, listener_reconnects_after_each_terminated_session) {
@@ -47,7 +47,7 @@ TEST_P(Notifications, listener_reconnects_after_each_terminated_session) {
         ASSERT_TRUE(eventually([&] { return session().terminate("true") >= 1; }));
         add({.id = id});
         announce("q");
-        EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, static_cast<std::size_t>(id)))
+        EXPECT_TRUE(eventually_settled(Outcome::Type::ack, static_cast<std::size_t>(id)))
             << recorder->troubles();
     }
 }
@@ -66,13 +66,13 @@ TEST_P(SilentConnections, unresponsive_listener_connection_is_replaced) {
     // The shortest poll interval sets how often the listener's connection is checked.
     broker.subscribe(jobs(), "other", [](const std::string&) {}).poll_interval(1s);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 2));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle, 2));
     between.hold_answers();
     ASSERT_TRUE(eventually([&] { return !recorder->errors(ErrorCode::connect).empty(); }))
         << recorder->troubles();
     add({.id = 1}); // No notification is sent.
     between.hold_answers(false);
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
 }
 
 TEST_P(Notifications, notifications_are_coalesced_and_omit_long_queue_names) {

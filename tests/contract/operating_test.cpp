@@ -72,7 +72,7 @@ TEST_P(Operating, a_pause_releases_prefetched_jobs_and_outlives_the_worker) {
         ASSERT_TRUE(eventually([&] { return runs == 100; }));
         EXPECT_TRUE(admin().pause("q"));
         EXPECT_FALSE(admin().pause("q"));
-        ASSERT_TRUE(eventually_reported(Event::Kind::paused));
+        ASSERT_TRUE(eventually_reported(Event::Type::paused));
         proceed = true;
         ASSERT_TRUE(eventually([&] { return worker.health().subscriptions[0].in_flight == 0; }));
         EXPECT_TRUE(worker.health().ready);
@@ -115,7 +115,7 @@ TEST_P(Operating, cancel_interrupts_a_running_job_and_it_does_not_run_again) {
     EXPECT_EQ(cancelled_rows(), 1);
     EXPECT_EQ(interrupted, 2);
     EXPECT_EQ(runs, 2);
-    EXPECT_EQ(recorder->count(Event::Kind::cancelled), 2U);
+    EXPECT_EQ(recorder->count(Event::Type::cancelled), 2U);
     EXPECT_EQ(recorder->troubles(), "");
 }
 
@@ -126,9 +126,9 @@ TEST_P(Operating, a_cancelled_job_is_done_if_its_handler_acks_anyway) {
         wait_for_stop_token(delivery);
     });
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(count(), 0);
 }
 
@@ -142,13 +142,13 @@ TEST_P(Operating, an_interrupted_job_does_not_move_to_a_process_that_reads_the_r
     first.subscribe(mortal_jobs(), "q", handler);
     second.subscribe(jobs().where("failed_at IS NULL"), "q", handler).poll_interval(1ms);
     first.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     std::this_thread::sleep_for(300ms); // widens the gap between their reads of the requests
     second.start();
     EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
     ASSERT_TRUE(eventually([&] { return has_no_requests(); }));
     EXPECT_EQ(cancelled_rows(), 1) << "a description without a dead state must not delete it";
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 1U);
 }
 
 TEST_P(Operating, cancel_leaves_dead_letters_alone) {
@@ -186,7 +186,7 @@ TEST_P(Operating, bulk_actions_skip_a_running_job_that_no_heartbeat_reports) {
         wait_for_stop_token(delivery);
     });
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     for (const int id : {2, 3}) add({.id = id, .queue = "other", .account = "shared"});
     EXPECT_EQ(admin().cancel_all({}), 2);
     EXPECT_EQ(admin().delete_all({}), 2);
@@ -209,7 +209,7 @@ TEST_P(Operating, a_request_spares_a_later_job_with_the_same_id) {
     ASSERT_TRUE(eventually([&] { return step == 1; }));
     ASSERT_EQ(admin().delete_job(1, 0ms), CancelResult::requested);
     ++step;
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << "an ack stands";
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << "an ack stands";
     add({.id = 1, .payload = "new", .due = far_future});
     ASSERT_TRUE(eventually([&] { return has_no_requests(); }));
     EXPECT_EQ(count("payload = 'new'"), 1);
@@ -238,7 +238,7 @@ TEST_P(Operating, heartbeats_show_workers_running_jobs_and_activity) {
                one.running[0].id == Id(3) && one.running[0].started_at >= workers[0].started_at;
     };
     EXPECT_TRUE(eventually(soon, runs_only_job_3, 50ms));
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter));
     worker.stop();
     EXPECT_TRUE(eventually([&] { return admin().workers().empty(); }));
 
@@ -254,7 +254,7 @@ TEST_P(Operating, heartbeats_show_workers_running_jobs_and_activity) {
     }
     EXPECT_EQ(sums, (std::array<std::int64_t, 4>{4, 2, 1, 1}));
     EXPECT_EQ(admin().activity("other", 1min).at(0).started, 0);
-    EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "cannot"));
+    EXPECT_FALSE(recorder->has_said(Event::Type::warning, "cannot"));
 }
 
 TEST_P(Operating, a_pause_of_the_whole_table_ends_only_as_a_whole) {
@@ -276,7 +276,7 @@ TEST_P(Operating, random_cancels_deletes_and_retries_stop_no_worker_and_lose_no_
     std::atomic<int> made = 0;
     std::atomic<bool> overlapped = false;
     const auto handler = [&](const std::string&, const Delivery& delivery) {
-        const auto id = std::get<std::int64_t>(delivery.id());
+        const auto id = delivery.id().integer();
         std::unique_lock lock(mutex);
         if (!active.insert(id).second) overlapped = true;
         latest = id;
@@ -324,7 +324,7 @@ public:
     explicit StallsOnPause(std::shared_ptr<Recorder> recorder) : recorder_(std::move(recorder)) {}
     void on(const Event& event) noexcept override {
         recorder_->on(event);
-        if (event.kind == Event::Kind::paused) gate.wait();
+        if (event.type == Event::Type::paused) gate.wait();
     }
     Gate gate;
 
@@ -347,14 +347,14 @@ protected:
         late->subscribe(mortal_jobs(), "witness", [](const std::string&) {});
         late->start();
         admin().pause("witness");
-        ASSERT_TRUE(eventually_reported(Event::Kind::paused));
+        ASSERT_TRUE(eventually_reported(Event::Type::paused));
     }
     void expect_cancelled(long long jobs, std::size_t runs) {
         EXPECT_TRUE(eventually([&] {
-            return recorder->count(Event::Kind::started) > runs ||
+            return recorder->count(Event::Type::started) > runs ||
                    (cancelled_rows() == jobs && has_no_requests());
         }));
-        EXPECT_EQ(recorder->count(Event::Kind::started), runs);
+        EXPECT_EQ(recorder->count(Event::Type::started), runs);
         EXPECT_EQ(recorder->troubles(), "");
     }
 
@@ -374,11 +374,11 @@ TEST_P(Cancelling, the_holder_ends_the_job_without_releasing_it) {
         return retry();
     });
     holder.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     start_late_broker([](const std::string&) {});
     EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
     expect_cancelled(1, 1);
-    EXPECT_EQ(recorder->count(Event::Kind::released), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::released), 0U);
     EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL"), 1);
 }
 
@@ -413,7 +413,7 @@ TEST_P(Cancelling, holds_if_the_holder_stops) {
         return retry();
     });
     holder.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     start_late_broker([](const std::string&) {});
     EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
     holder.stop();
@@ -452,7 +452,7 @@ TEST_P(Cancelling, the_holder_spares_a_job_that_a_stale_request_names) {
     auto worker = broker();
     worker.subscribe(mortal_jobs(), "q", [](const std::string&) {});
     worker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_TRUE(has_no_requests());
 }
 
@@ -472,7 +472,7 @@ TEST_P(Cancelling, a_batch_keeps_its_other_outcomes) {
             })
         .batch(3);
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started, 3));
+    ASSERT_TRUE(eventually_reported(Event::Type::started, 3));
     EXPECT_EQ(admin().cancel(2, 0ms), CancelResult::requested);
     expect_cancelled(1, 3);
     EXPECT_TRUE(eventually([&] { return count() == 1; }));
@@ -554,13 +554,13 @@ TEST_P(OperatingServices, settling_does_not_wait_for_the_database_unless_asked_t
         return kept.size() == 4;
     }));
     EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
-    ASSERT_TRUE(eventually_reported(Event::Kind::cancelled));
+    ASSERT_TRUE(eventually_reported(Event::Type::cancelled));
     relay.hold_answers();
     kept.at(1).settle_async(retry());
     kept.at(2).settle_async(ack());
     kept.at(3).settle_async(snooze(0ms));
     kept.at(4) = std::move(kept.at(3));
-    EXPECT_EQ(recorder->count(Event::Kind::settled) + recorder->count(Event::Kind::error), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::settled) + recorder->count(Event::Type::error), 0U);
     relay.hold_answers(false);
     EXPECT_TRUE(eventually([&] { return count() == 1 && cancelled_rows() == 1; }));
     EXPECT_EQ(recorder->troubles(), "");
@@ -608,7 +608,7 @@ TEST_P(OperatingServicesOnPostgres, a_blocked_heartbeat_delays_no_pause) {
     ASSERT_TRUE(eventually([&] { return !first_stall().empty(); }));
     const auto stall = first_stall();
     admin().pause("q");
-    ASSERT_TRUE(eventually_reported(Event::Kind::paused));
+    ASSERT_TRUE(eventually_reported(Event::Type::paused));
     EXPECT_EQ(first_stall(), stall) << "the heartbeat gives up after 5 s";
 }
 
@@ -619,10 +619,10 @@ TEST_P(OperatingServices, a_schedule_uses_the_description_of_its_queue) {
     worker.subscribe(mortal_jobs(), "q", [](const std::string&) {});
     worker.start();
     EXPECT_TRUE(eventually([&] {
-        return recorder->settled(Outcome::Kind::ack) > 0 ||
-               recorder->has_said(Event::Kind::warning, "schedule");
+        return recorder->settled(Outcome::Type::ack) > 0 ||
+               recorder->has_said(Event::Type::warning, "schedule");
     }));
-    EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "schedule"));
+    EXPECT_FALSE(recorder->has_said(Event::Type::warning, "schedule"));
 }
 
 class SettlementEffects : public Operating {
@@ -639,7 +639,7 @@ protected:
     }
     // Claims `count` jobs, and gives each an effect that records its id.
     [[nodiscard]] static std::vector<Finished> finish(
-        Claiming& worker, std::size_t count, Outcome::Kind kind = Outcome::Kind::ack) {
+        Claiming& worker, std::size_t count, Outcome::Type kind = Outcome::Type::ack) {
         std::vector<Finished> jobs;
         while (jobs.size() < count) {
             auto claimed = worker.claim(count - jobs.size());
@@ -667,7 +667,7 @@ protected:
 ROWQ_EVERY_CASE(SettlementEffects);
 
 TEST_P(SettlementEffects, commit_with_every_outcome_that_ends_a_job) {
-    using Kind = Outcome::Kind;
+    using Type = Outcome::Type;
     create_table(database(), "graves");
     int id = 0;
     for (const std::string way : {"ack", "drop", "dead", "queue", "table", "custom", "writes"}) {
@@ -686,9 +686,9 @@ TEST_P(SettlementEffects, commit_with_every_outcome_that_ends_a_job) {
         const bool dies = way == "dead" || !options.dead_letter.empty();
         auto jobs = finish(
             worker, 1,
-            dies            ? Kind::dead_letter
-            : way == "drop" ? Kind::drop
-                            : Kind::ack);
+            dies            ? Type::dead_letter
+            : way == "drop" ? Type::drop
+                            : Type::ack);
         if (way == "writes") {
             jobs.at(0).held->open_transaction();
             static_cast<void>(jobs[0].held->transaction->run(
@@ -744,13 +744,13 @@ TEST_P(OperatingFifo, a_paused_group_does_not_hold_up_the_others) {
     worker.subscribe(mortal_jobs({.fifo = true}), all_queues, [](const std::string&) {})
         .poll_interval(often);
     worker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
     EXPECT_EQ(count("queue = 'a'"), 2);
     admin().resume();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 3));
     std::string order;
-    for (const auto& event : recorder->all(Event::Kind::started))
+    for (const auto& event : recorder->all(Event::Type::started))
         order += event.row + "/" + std::to_string(event.attempt) + " ";
     EXPECT_EQ(order, "3/1 1/1 2/1 ");
 }
@@ -771,14 +771,14 @@ TEST_P(OperatingFifo, the_next_job_waits_until_a_cancelled_head_has_returned) {
         .workers(2)
         .poll_interval(often);
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
-    ASSERT_TRUE(eventually_reported(Event::Kind::cancelled));
+    ASSERT_TRUE(eventually_reported(Event::Type::cancelled));
     EXPECT_EQ(admin().cancel(1, 200ms), CancelResult::requested);
     proceed = true;
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(cancelled_rows(), 1);
-    EXPECT_EQ(recorder->count(Event::Kind::started), 2U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 2U);
 }
 
 using OperatingOnMysql = Operating;
@@ -832,7 +832,7 @@ protected:
         return worker.health().subscriptions.at(0).paused;
     }
     [[nodiscard]] bool eventually_warns(const std::string& text) {
-        return eventually([&] { return recorder->has_said(Event::Kind::warning, text); });
+        return eventually([&] { return recorder->has_said(Event::Type::warning, text); });
     }
 
     Gate gate;
@@ -854,7 +854,7 @@ TEST_P(Restoring, only_a_resume_ends_a_pause_whose_rows_are_gone) {
     ASSERT_TRUE(is_paused(worker));
     EXPECT_TRUE(eventually_warns("the pause of queue q is missing"));
     EXPECT_TRUE(eventually([&] { return admin().explain(1).reasons.front().code == "paused"; }));
-    EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 0U);
     admin().resume();
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
 }
@@ -866,13 +866,13 @@ TEST_P(Restoring, a_pause_outlasts_its_table) {
     const auto worker = started_worker();
     session().run("ALTER TABLE rowq_pauses RENAME TO old_pauses");
     EXPECT_TRUE(eventually([&] {
-        return !is_paused(worker) || recorder->has_said(Event::Kind::warning, "last read");
+        return !is_paused(worker) || recorder->has_said(Event::Type::warning, "last read");
     }));
     ASSERT_TRUE(is_paused(worker));
     session().run("DROP TABLE old_pauses");
     migrate(console(), {.table = "jobs"});
     wait_for_a_reading(worker);
-    EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 0U);
     admin().resume("q");
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
 }
@@ -881,12 +881,12 @@ TEST_P(Restoring, only_its_removal_ends_a_limit_whose_rows_are_gone) {
     admin().set_limit({.queue = "q", .concurrency = 1});
     insert_range(session(), 1, 3);
     const auto worker = started_worker(3);
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     session().run("DELETE FROM rowq_limits");
     wait_for_a_reading(worker);
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 1U);
     admin().delete_limit("q");
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 3));
+    EXPECT_TRUE(eventually_reported(Event::Type::started, 3));
     gate.open();
 }
 
@@ -895,7 +895,7 @@ TEST_P(Restoring, a_new_worker_waits_for_a_missing_table) {
         session().run("DROP TABLE " + table);
         const auto worker = started_worker();
         ASSERT_TRUE(is_paused(worker)) << table;
-        EXPECT_TRUE(recorder->has_said(Event::Kind::warning, table + " is missing"));
+        EXPECT_TRUE(recorder->has_said(Event::Type::warning, table + " is missing"));
         migrate(console(), {.table = "jobs"});
         EXPECT_TRUE(eventually([&] { return !is_paused(worker); }));
     }
@@ -984,7 +984,7 @@ TEST_P(WithoutControlTables, features_ask_for_a_migration_which_running_workers_
     EXPECT_TRUE(admin.pauses().empty());
     migrate(worker, {.table = "jobs"});
     admin.pause();
-    EXPECT_TRUE(eventually_reported(Event::Kind::paused));
+    EXPECT_TRUE(eventually_reported(Event::Type::paused));
     EXPECT_EQ(recorder->troubles(), "");
 }
 

@@ -32,9 +32,7 @@ protected:
         if (!IsSkipped() && !HasFatalFailure()) order_by_account(database());
     }
     [[nodiscard]] rowq::Table<void> keyed() const { return jobs({.partition_key = true}); }
-    [[nodiscard]] static long long number(const Delivery& job) {
-        return std::get<std::int64_t>(job.id());
-    }
+    [[nodiscard]] static long long number(const Delivery& job) { return job.id().integer(); }
 
     // Adds jobs 1, 2, .. with one key per letter.
     void add_keys(std::string_view letters) {
@@ -225,7 +223,7 @@ TEST_P(OrderedBatches, end_before_a_job_that_cannot_be_decoded) {
         .drain();
     worker.run();
     EXPECT_EQ(seen(), "[1 4][3]");
-    EXPECT_EQ(recorder->count(Event::Kind::undecodable), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::undecodable), 1U);
 }
 
 TEST_P(OrderedBatches, ack_nothing_behind_a_rejected_ack) {
@@ -279,7 +277,7 @@ TEST_P(OrderedBatches, run_the_jobs_behind_a_deleted_one_again) {
                                                                                    : ack();
               }));
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started, 2));
+    ASSERT_TRUE(eventually_reported(Event::Type::started, 2));
     auto console = broker();
     static_cast<void>(Admin(console, keyed()).delete_job(Id{2}));
     ASSERT_TRUE(eventually_left(0));
@@ -391,7 +389,7 @@ TEST_P(LeasedOrderedBatchesOnServers, ack_nothing_behind_a_blocked_ack) {
                   return ack();
               }));
     worker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2));
     EXPECT_EQ(count("id IN (2, 3, 4)"), 3);
     other->run("COMMIT");
     ASSERT_TRUE(eventually_left(0));

@@ -48,9 +48,9 @@ TEST_P(Outbox, uuid_ids_are_generated_delivered_and_settled) {
         create(format);
         Broker broker = this->broker();
         Publisher<Payload> publisher(broker, outbox(format));
-        const Id retried = publisher.push(std::nullopt, {.columns = {{"id", awkward_id}}});
+        const Id retried = publisher.push(std::nullopt, {.columns = {{"id", awkward_id}}}).id;
         EXPECT_EQ(retried, Id(awkward_id));
-        const auto ids = publisher.push_many(std::vector<Payload>(60, "7"));
+        const auto ids = publisher.push_many(std::vector<Payload>(60, "7")).ids;
         EXPECT_EQ(to_string(ids.back()).substr(13, 2), "-7");
         // Equal times leave the order, and so the claim cursor, to the ids.
         session().run("UPDATE outbox SET created = '2020-01-01 00:00:00.000000'");
@@ -120,7 +120,7 @@ TEST_P(OutboxInOrder, binary_ids_work_in_fifo_groups_named_by_uuids) {
     const auto events = outbox().queue("entity").order(Ordering::queue_relaxed);
     Broker broker = this->broker();
     Publisher<std::string> publisher(broker, events, awkward_id);
-    const std::vector ids{publisher.push("1"), publisher.push("2"), publisher.push("3")};
+    const std::vector ids{publisher.push("1").id, publisher.push("2").id, publisher.push("3").id};
     std::vector<Id> seen;
     broker
         .subscribe(
@@ -145,7 +145,7 @@ TEST_P(OutboxLeases, binary_ids_are_renewed_and_bound_to_members_as_text) {
     Broker broker = this->broker();
     Publisher<OutboxRow> publisher(broker, rows);
     publisher.push({awkward_id}, {.columns = {{"tenant", 1}}});
-    const Id random = publisher.push({});
+    const Id random = publisher.push({}).id;
     const auto expiry = [&] { return session().one("SELECT lease FROM outbox WHERE tenant = 1"); };
     Texts seen;
     broker
@@ -182,7 +182,7 @@ TEST_P(OutboxLeases, custom_sql_matches_binary_ids_and_tells_null_from_no_row) {
         .drain();
     broker.run();
     EXPECT_EQ(seen, std::vector<Id>{awkward_id});
-    EXPECT_EQ(recorder->count(Event::Kind::undecodable), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::undecodable), 1U);
     EXPECT_EQ(remaining(), 0);
 }
 

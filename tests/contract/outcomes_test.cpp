@@ -21,7 +21,7 @@ protected:
                 [runs, outcome](const std::string&) { return ++*runs == 1 ? outcome : ack(); })
             .poll_interval(often);
         broker.start();
-        ASSERT_TRUE(eventually_settled(outcome.kind())) << recorder->troubles();
+        ASSERT_TRUE(eventually_settled(outcome.type())) << recorder->troubles();
     }
     void refuse_deletes(const std::string& condition = "old.id = 1") {
         session().run(
@@ -44,7 +44,7 @@ TEST_P(Outcomes, ack_deletes_the_row) {
     Broker broker = this->broker();
     settle_once(broker, ack());
     EXPECT_EQ(session().column("SELECT id FROM jobs"), std::vector<std::string>{"2"});
-    const auto settled = recorder->all(Event::Kind::settled);
+    const auto settled = recorder->all(Event::Type::settled);
     ASSERT_EQ(settled.size(), 1U);
     EXPECT_EQ(settled[0].row, "1");
     EXPECT_EQ(settled[0].subscription, "q");
@@ -60,8 +60,8 @@ TEST_P(Outcomes, ack_sets_processed_at) {
         session().one("SELECT " + seconds_until(database(), "processed_at") + " FROM jobs"));
     EXPECT_GE(ago, -1);
     EXPECT_LE(ago, 120);
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle, recorder->count(Event::Kind::idle) + 2));
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+    ASSERT_TRUE(eventually_reported(Event::Type::idle, recorder->count(Event::Type::idle) + 2));
+    EXPECT_EQ(recorder->count(Event::Type::started), 1U);
 }
 
 TEST_P(Outcomes, drop_deletes_the_row) {
@@ -93,7 +93,7 @@ TEST_P(Outcomes, void_is_an_ack) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(count(), 0);
 }
 
@@ -113,18 +113,18 @@ TEST_P(Outcomes, retry_comes_back_at_once_in_its_old_place) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     broker.stop();
     std::erase(runs, "2/1");
     EXPECT_EQ(runs, (std::vector<std::string>{"1/1", "1/2", "1/3"}));
-    EXPECT_EQ(recorder->settled(Outcome::Kind::retry), 2U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::retry), 2U);
 }
 
 TEST_P(Outcomes, retry_without_an_attempt_column_comes_back_too) {
     add({.id = 1});
     Broker broker = this->broker();
     settle_once(broker, retry(), {.attempt = false});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(count(), 0);
 }
 
@@ -137,16 +137,16 @@ TEST_P(Outcomes, retry_after_delays_the_job_and_counts_the_attempt) {
         session().one("SELECT " + seconds_until(database(), "retry_after") + " FROM jobs"));
     EXPECT_GE(left, 3'480);
     EXPECT_LE(left, 3'600.01); // SQLite's clock has only milliseconds
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle, recorder->count(Event::Kind::idle) + 2));
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+    ASSERT_TRUE(eventually_reported(Event::Type::idle, recorder->count(Event::Type::idle) + 2));
+    EXPECT_EQ(recorder->count(Event::Type::started), 1U);
 }
 
 TEST_P(Outcomes, retry_after_runs_again_once_its_delay_is_over) {
     add({.id = 1});
     Broker broker = this->broker();
     settle_once(broker, retry_after(200ms));
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
-    const auto started = recorder->all(Event::Kind::started);
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
+    const auto started = recorder->all(Event::Type::started);
     ASSERT_EQ(started.size(), 2U);
     EXPECT_EQ(started[1].attempt, 2);
 }
@@ -162,9 +162,9 @@ TEST_P(Outcomes, retry_after_without_the_column_is_kept_in_memory_with_one_warni
             [&](const std::string&) { return ++runs <= 4 ? retry_after(30ms) : ack(); })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     std::size_t warnings = 0;
-    for (const RecordedEvent& recorded : recorder->all(Event::Kind::warning))
+    for (const RecordedEvent& recorded : recorder->all(Event::Type::warning))
         warnings += recorded.text.find("due_at") != std::string::npos &&
                     recorded.text.find("INDEX") == std::string::npos;
     EXPECT_EQ(warnings, 1U);
@@ -178,8 +178,8 @@ TEST_P(Outcomes, a_refused_settlement_is_reported_and_its_row_runs_again) {
     subscription.poll_interval(often);
     if (lease()) subscription.lease(short_lease);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error));
-    const RecordedEvent recorded = recorder->all(Event::Kind::error).front();
+    ASSERT_TRUE(eventually_reported(Event::Type::error));
+    const RecordedEvent recorded = recorder->all(Event::Type::error).front();
     ASSERT_TRUE(recorded.error);
     EXPECT_EQ(recorded.error->code(), ErrorCode::database);
     EXPECT_EQ(recorded.row, "1");
@@ -203,12 +203,12 @@ TEST_P(Outcomes, rejected_acks_end_in_dead_letter_without_starving_other_jobs) {
         session().column("SELECT id FROM jobs WHERE queue = 'dead'"),
         std::vector<std::string>{"1"});
     std::size_t runs = 0;
-    for (const RecordedEvent& recorded : recorder->all(Event::Kind::started))
+    for (const RecordedEvent& recorded : recorder->all(Event::Type::started))
         runs += recorded.row == "1";
     EXPECT_GE(runs, 2U);
     EXPECT_LE(runs, 3U);
-    EXPECT_EQ(recorder->count(Event::Kind::started), 19 + runs);
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 19U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 19 + runs);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 19U);
 }
 
 // Excludes the cases that prefetch, because they claim jobs while others are still being settled.
@@ -225,7 +225,7 @@ TEST_P(RejectionsWithSyncSettle, claims_back_off_exponentially) {
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     const auto start = std::chrono::steady_clock::now();
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error, 5)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::error, 5)) << recorder->troubles();
     // The backoff delays are at least 50, 100, 200 and 400 ms. Without backoff, the run would take
     // a few milliseconds.
     EXPECT_GE(std::chrono::steady_clock::now() - start, 750ms);
@@ -245,13 +245,13 @@ protected:
     }
     [[nodiscard]] std::size_t runs_of_row_1() const {
         std::size_t runs = 0;
-        for (const RecordedEvent& recorded : recorder->all(Event::Kind::started))
+        for (const RecordedEvent& recorded : recorder->all(Event::Type::started))
             runs += recorded.row == "1";
         return runs;
     }
     // Expects every error to point to the trigger, instead of reporting the row as deleted or lost.
     void expect_told_as_kept() const {
-        for (const RecordedEvent& recorded : recorder->all(Event::Kind::error)) {
+        for (const RecordedEvent& recorded : recorder->all(Event::Type::error)) {
             EXPECT_EQ(recorded.row, "1");
             ASSERT_TRUE(recorded.error);
             EXPECT_EQ(recorded.error->code(), ErrorCode::database) << recorded.error->what();
@@ -281,8 +281,8 @@ TEST_P(IgnoredSettlements, are_reported_retried_and_dead_lettered) {
         std::vector<std::string>{"1"});
     EXPECT_GE(runs_of_row_1(), 2U);
     EXPECT_LE(runs_of_row_1(), 3U);
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 19U);
-    EXPECT_GE(recorder->count(Event::Kind::error), 2U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 19U);
+    EXPECT_GE(recorder->count(Event::Type::error), 2U);
     expect_told_as_kept();
 }
 
@@ -294,7 +294,7 @@ TEST_P(IgnoredSettlements, delay_the_job_by_the_backoff) {
     subscription.poll_interval(often).backoff(1h, 1h);
     if (lease()) subscription.lease(short_lease);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::retry_after)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(runs_of_row_1(), 1U);
     EXPECT_EQ(count("locked_until IS NULL AND queue = 'q'"), 1);
@@ -311,7 +311,7 @@ TEST_P(IgnoredSettlements, leave_no_copy_in_a_dead_letter_table) {
     subscription.poll_interval(often).max_attempts(1'000).dead_letter("dead");
     if (lease()) subscription.lease(short_lease);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::error)) << recorder->troubles();
     broker.stop();
     expect_told_as_kept();
     EXPECT_EQ(count(), 1);
@@ -332,20 +332,20 @@ TEST_P(OutcomesOfUnlockedRows, a_row_that_somebody_deleted_is_reported_and_stops
         .workers(10)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started, 10));
+    ASSERT_TRUE(eventually_reported(Event::Type::started, 10));
     session().run("DELETE FROM jobs WHERE id = 3");
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 9)) << recorder->troubles();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error));
-    const RecordedEvent recorded = recorder->all(Event::Kind::error).front();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 9)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::error));
+    const RecordedEvent recorded = recorder->all(Event::Type::error).front();
     EXPECT_EQ(recorded.row, "3");
     ASSERT_TRUE(recorded.error);
     EXPECT_EQ(recorded.error->code(), lease() ? ErrorCode::lease_lost : ErrorCode::lock_lost);
     EXPECT_NE(recorded.error->text().find("the row is gone"), std::string::npos)
         << recorded.error->what();
-    EXPECT_EQ(recorder->count(Event::Kind::error), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::error), 1U);
     add({.id = 11});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 10));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 10));
 }
 
 // An idle worker can claim a retried job before the previous worker has reported its outcome. The
@@ -362,16 +362,16 @@ TEST_P(Outcomes, are_reported_before_redelivery) {
         .workers(8)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 50)) << recorder->troubles();
-    std::map<std::string, Event::Kind> last;
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 50)) << recorder->troubles();
+    std::map<std::string, Event::Type> last;
     for (const RecordedEvent& recorded : recorder->all()) {
-        if (recorded.kind != Event::Kind::started && recorded.kind != Event::Kind::settled)
+        if (recorded.type != Event::Type::started && recorded.type != Event::Type::settled)
             continue;
-        const auto [row, first] = last.emplace(recorded.row, Event::Kind::settled);
-        EXPECT_NE(row->second, recorded.kind) << "row " << recorded.row;
-        row->second = recorded.kind;
+        const auto [row, first] = last.emplace(recorded.row, Event::Type::settled);
+        EXPECT_NE(row->second, recorded.type) << "row " << recorded.row;
+        row->second = recorded.type;
     }
-    EXPECT_EQ(recorder->count(Event::Kind::lost), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::lost), 0U);
     EXPECT_EQ(recorder->troubles(), "");
 }
 
@@ -383,8 +383,8 @@ TEST_P(Outcomes, sync_settle_commits_before_the_next_job_starts) {
     broker.run();
     std::vector<std::string> order, expected;
     for (const auto& event : recorder->all()) {
-        if (event.kind == Event::Kind::started) order.push_back("started " + event.row);
-        if (event.kind == Event::Kind::settled) order.push_back("settled " + event.row);
+        if (event.type == Event::Type::started) order.push_back("started " + event.row);
+        if (event.type == Event::Type::settled) order.push_back("settled " + event.row);
     }
     for (int row = 1; row <= rows; ++row)
         for (const char* step : {"started ", "settled "})

@@ -28,7 +28,7 @@ protected:
                 keyed(), "q",
                 [this, handler = std::move(handler)](const std::string&, const Delivery& delivery) {
                     const auto key = delivery.partition_key().value_or("none");
-                    begin(key, std::get<std::int64_t>(delivery.id()));
+                    begin(key, delivery.id().integer());
                     const auto outcome = handler(delivery);
                     const std::lock_guard lock(mutex_);
                     running_.erase(key);
@@ -72,7 +72,7 @@ TEST_P(PartitionKeys, are_published_with_a_row_or_left_out) {
     publisher.push("integer", {.partition_key = 7});
     publisher.push("none");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
     EXPECT_EQ(started("ada"), Ids{1});
     EXPECT_EQ(started("7"), Ids{2});
     EXPECT_EQ(started("none"), Ids{3});
@@ -109,7 +109,7 @@ TEST_P(PartitionKeys, are_a_member_of_the_row_in_row_mode) {
     Publisher<KeyedTransfer> publisher{broker, table, "q"};
     publisher.push_many({{0, "ada", "x"}, {0, std::nullopt, "y"}});
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     EXPECT_EQ(good, 2);
 }
 
@@ -145,7 +145,7 @@ TEST_P(OrderedByKey, keeps_per_key_order_across_brokers) {
     for (int id = 1; id <= keys * rows; ++id)
         add({.id = id, .account = "\xF0\x9F\x98\x80'\\" + std::to_string(id % keys)});
     add({.id = 1'000, .queue = "other", .account = "elsewhere"});
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, keys * rows)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, keys * rows)) << recorder->troubles();
     for (int key = 0; key < keys; ++key) {
         const auto ids = started("\xF0\x9F\x98\x80'\\" + std::to_string(key));
         EXPECT_EQ(ids.size(), static_cast<std::size_t>(rows)) << key;
@@ -166,9 +166,9 @@ TEST_P(OrderedByKey, same_key_in_different_queues_is_independent) {
         broker.subscribe(keyed(), group, [&](const std::string&) { gate.wait(); })
             .order(Ordering::key_relaxed);
     broker.start();
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Type::started, 2)) << recorder->troubles();
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2));
 }
 
 TEST_P(OrderedByKey, dead_lettering_frees_the_key) {
@@ -199,7 +199,7 @@ TEST_P(OrderedByKey, recommended_indexes_resolve_the_warnings) {
         work(broker, [](const Delivery&) { return ack(); }).order(Ordering::key_relaxed);
         broker.start();
         std::vector<std::string> texts;
-        for (const auto& warning : recorded->all(Event::Kind::warning))
+        for (const auto& warning : recorded->all(Event::Type::warning))
             texts.push_back(warning.text);
         return texts;
     };

@@ -5,7 +5,7 @@
 #include "support/relay_to.hpp"
 #include "support/required.hpp"
 
-#include <rowq/database.hpp>
+#include <rowq/internal/database.hpp>
 #if ROWQ_WITH_POSTGRES
 #include <rowq/native/postgres.hpp>
 #endif
@@ -56,7 +56,7 @@ TEST_P(LeasesBehindPgbouncer, outlast_a_lock_on_their_rows_and_leave_no_guard_be
     Broker worker(proxied(), options());
     worker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).workers(2).lease(2s);
     worker.start();
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 2));
+    EXPECT_TRUE(eventually_reported(Event::Type::started, 2));
     const auto has_guards = [&](int wanted) {
         return eventually([&] {
             return session().number(
@@ -75,7 +75,7 @@ TEST_P(LeasesBehindPgbouncer, outlast_a_lock_on_their_rows_and_leave_no_guard_be
     second->run("COMMIT");
     EXPECT_TRUE(has_guards(0));
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2));
     EXPECT_EQ(recorder->troubles().find("expired"), std::string::npos) << recorder->troubles();
 }
 
@@ -85,12 +85,12 @@ TEST_P(BehindPgbouncer, jobs_run_once_and_settings_do_not_leak) {
         Broker broker(proxied(), options());
         broker.subscribe(jobs(), "q", [](const std::string&) {}).workers(8).poll_interval(often);
         broker.start();
-        ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 200)) << recorder->troubles();
+        ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 200)) << recorder->troubles();
         Publisher<std::string>(broker, jobs(), "q").push("more");
-        ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 201)) << recorder->troubles();
+        ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 201)) << recorder->troubles();
     }
     EXPECT_EQ(count(), 0);
-    EXPECT_EQ(recorder->count(Event::Kind::started), 201);
+    EXPECT_EQ(recorder->count(Event::Type::started), 201);
     // Open enough transactions to occupy every server session that rowq used.
     std::vector<std::unique_ptr<Session>> others;
     for (int i = 0; i < 12; ++i) {
@@ -126,11 +126,11 @@ TEST_P(BehindPgbouncer, broker_warns_and_falls_back_to_polling) {
     Broker broker(proxied(), options());
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    const auto warnings = recorder->all(Event::Kind::warning);
+    const auto warnings = recorder->all(Event::Type::warning);
     ASSERT_EQ(warnings.size(), 1);
     EXPECT_NE(warnings[0].text.find("found by polling"), std::string::npos) << warnings[0].text;
     add({.id = 1});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
 }
 
 TEST_P(AdvisoryBehindPgbouncer, a_subscription_is_refused_before_it_claims) {

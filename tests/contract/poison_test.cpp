@@ -30,7 +30,7 @@ TEST_P(CrashEvidence, is_absent_for_ordinary_retries_which_run_concurrently) {
     for (int id = 1; id <= 4; ++id) add({.id = id, .attempt = 2});
     Broker broker = this->broker();
     start(broker);
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4));
+    EXPECT_TRUE(eventually_reported(Event::Type::started, 4));
     gate.open();
 }
 
@@ -71,13 +71,13 @@ TEST_P(Suspects, run_one_at_a_time_beside_ordinary_jobs) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", handler()).workers(4).max_attempts(3).dead_letter("failed");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 100)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 100)) << recorder->troubles();
     EXPECT_EQ(long_jobs, 1);
     EXPECT_EQ(count("attempt = 2 AND locked_until < " + instant_from_now(database(), 0)), 19)
         << "the others keep their attempt, and the mark of the crash";
     gate.open();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 120)) << recorder->troubles();
-    EXPECT_LE(recorder->count(Event::Kind::released), 8U) << "waiting suspects are not claimed";
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 120)) << recorder->troubles();
+    EXPECT_LE(recorder->count(Event::Type::released), 8U) << "waiting suspects are not claimed";
 }
 
 TEST_P(Suspects, have_a_batch_of_their_own) {
@@ -93,10 +93,10 @@ TEST_P(Suspects, have_a_batch_of_their_own) {
         .max_attempts(3)
         .dead_letter("failed");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 37)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 37)) << recorder->troubles();
     EXPECT_EQ(long_jobs, 1);
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 40)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 40)) << recorder->troubles();
 }
 
 TEST_P(Suspects, hold_up_no_other_job_of_their_partition_key) {
@@ -110,10 +110,10 @@ TEST_P(Suspects, hold_up_no_other_job_of_their_partition_key) {
         .max_attempts(3)
         .dead_letter("failed");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 24)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 24)) << recorder->troubles();
     EXPECT_EQ(long_jobs, 1);
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 30)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 30)) << recorder->troubles();
 }
 
 TEST_P(Suspects, do_not_include_a_job_with_three_attempts_left) {
@@ -133,7 +133,7 @@ TEST_P(Suspects, do_not_include_a_job_that_has_no_attempt_left) {
     ASSERT_TRUE(eventually([&] { return long_jobs == 1; }));
     add({.id = 2, .queue = "later", .attempt = 4});
     session().run("UPDATE jobs SET queue = 'q', locked_until = retry_after WHERE id = 2");
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::dead_letter));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::dead_letter));
     gate.open();
 }
 
@@ -147,15 +147,15 @@ TEST_P(Suspects, are_judged_by_the_limit_of_their_own_kind) {
     session().run("UPDATE jobs SET kind = 'unused', locked_until = retry_after WHERE id IN (4, 5)");
     gate.open();
     session().run("UPDATE jobs SET queue = 'q' WHERE id > 3");
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 6)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 6)) << recorder->troubles();
 }
 
 TEST_P(Suspects, leave_prefetching_on_beside_a_kind_with_one_attempt) {
     insert_range(session(), 1, 1'000);
     Broker broker = this->broker();
     start_with_kinds(broker, 1);
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 1'000)) << recorder->troubles();
-    const auto claims = recorder->all(Event::Kind::claimed);
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 1'000)) << recorder->troubles();
+    const auto claims = recorder->all(Event::Type::claimed);
     EXPECT_GT(std::ranges::max(claims, {}, &RecordedEvent::count).count, 4U);
 }
 
@@ -166,7 +166,7 @@ TEST_P(RetriesWithoutCrashMark, are_no_suspects) {
     for (int id = 1; id <= 4; ++id) add({.id = id, .attempt = 2});
     Broker broker = this->broker();
     start(broker);
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4));
+    EXPECT_TRUE(eventually_reported(Event::Type::started, 4));
     gate.open();
 }
 
@@ -187,7 +187,7 @@ TEST_P(Suspects, of_several_queues_run_one_at_a_time_in_their_process) {
     second.subscribe(jobs(), "2", work).workers(2).max_attempts(3).dead_letter("failed");
     first.start();
     second.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 6)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 6)) << recorder->troubles();
 }
 
 using OrphanedClaims = QueueTest;

@@ -18,10 +18,10 @@ TEST_P(Polling, speeds_up_after_finding_jobs) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(2 * soon);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 1)) << recorder->troubles();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 1)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
     add({.id = 2});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
 }
 
 }} // namespace rowq::test

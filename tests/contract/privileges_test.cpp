@@ -21,7 +21,7 @@ protected:
         Broker broker(url, options());
         open(broker, roles, dead);
         const auto error = start_error(broker);
-        EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
+        EXPECT_EQ(recorder->count(Event::Type::started), 0U);
         return error ? error->what() : "";
     }
     [[nodiscard]] std::string error_with_default_key(const std::string& url) {
@@ -70,10 +70,10 @@ protected:
         Broker broker(url_, options());
         open(broker, roles, dead);
         broker.start();
-        EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
-        EXPECT_TRUE(eventually_settled(Outcome::Kind::dead_letter)) << recorder->troubles();
+        EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
+        EXPECT_TRUE(eventually_settled(Outcome::Type::dead_letter)) << recorder->troubles();
         broker.stop();
-        EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
+        EXPECT_EQ(recorder->count(Event::Type::error), 0U) << recorder->troubles();
     }
 
     std::string role_;
@@ -135,7 +135,7 @@ TEST_P(PrivilegesOnPostgres, a_wait_for_a_restore_ends_without_the_control_table
     worker.start();
     ASSERT_TRUE(worker.health().subscriptions.at(0).paused);
     session().run("ALTER TABLE rowq_pauses ADD PRIMARY KEY (table_name, queue)");
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
 }
 
 using PrivilegesOnMysql = Rights;
@@ -162,7 +162,7 @@ TEST_P(PrivilegesOnMysql, error_lists_all_missing_privileges) {
         Broker broker(as_user, options());
         open(broker, {}, "dead");
         EXPECT_FALSE(start_error(broker));
-        EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+        EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     }
     EXPECT_EQ(error_with_default_key(as_user), "");
     session().run(

@@ -82,7 +82,7 @@ TEST_P(PublicApi, copies_unterminated_string_views) {
     worker.run();
     EXPECT_EQ(count("queue = 'dead'"), 3);
     EXPECT_EQ(count("queue = 'q'"), 1);
-    EXPECT_EQ(recorder->count(Event::Kind::failed), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::failed), 0U);
 }
 
 TEST_P(PublicApi, push_many_takes_braced_lists) {
@@ -90,7 +90,7 @@ TEST_P(PublicApi, push_many_takes_braced_lists) {
     Publisher<std::string> texts(owner, jobs(), "out");
     Publisher<RoutedNote> notes(owner, routed_notes, "out");
     const auto push_all = [&](auto&... tx) {
-        EXPECT_TRUE(texts.push_many(tx..., {}).empty());
+        EXPECT_TRUE(texts.push_many(tx..., {}).ids.empty());
         texts.push_many(tx..., {"a"});
         texts.push_many(tx..., {"b", "c"});
         texts.push_many(tx..., {"d", "e", "f"});

@@ -63,8 +63,8 @@ TEST_P(PublishingMiddleware, nests_in_order_and_sees_the_push) {
              order += "c";
          }});
     Publisher<std::string> publisher(broker, jobs(), "q");
-    EXPECT_TRUE(publisher.push_many(std::vector<std::string>()).empty());
-    const auto ids = publisher.push_many({"x", "y"}, {.priority = 4});
+    EXPECT_TRUE(publisher.push_many(std::vector<std::string>()).ids.empty());
+    const auto ids = publisher.push_many({"x", "y"}, {.priority = 4}).ids;
     EXPECT_EQ(order, "abcd");
     EXPECT_EQ(ids.size(), 2U);
     EXPECT_EQ(ids, seen);
@@ -83,7 +83,7 @@ TEST_P(PublishingMiddleware, wraps_pushes_in_transactions_and_on_native_sessions
         publisher.push(tx, "transactional");
     });
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     EXPECT_EQ(count("priority = 9"), 2);
 }
 

@@ -34,7 +34,7 @@ private:
 ROWQ_CASES(Publishing, cases_of(ClaimStrategy::lease));
 
 TEST_P(Publishing, writes_a_row_that_is_due_and_returns_its_id) {
-    const Id id = texts().push("work");
+    const Id id = texts().push("work").id;
     const Rows rows = session().rows(
         "SELECT id, queue, priority, attempt, locked_until, headers, payload FROM jobs");
     ASSERT_EQ(rows.size(), 1U);
@@ -114,7 +114,7 @@ TEST_P(Publishing, insert_statement_works_with_an_external_sql_layer) {
 TEST_P(Publishing, many_rows_returns_their_ids_in_order) {
     std::vector<std::string> jobs;
     for (int i = 0; i < 500; ++i) jobs.push_back(std::to_string(i));
-    const auto ids = texts().push_many(jobs);
+    const auto ids = texts().push_many(jobs).ids;
     ASSERT_EQ(ids.size(), jobs.size());
     for (std::size_t i : {0U, 1U, 250U, 499U})
         EXPECT_EQ(
@@ -123,7 +123,7 @@ TEST_P(Publishing, many_rows_returns_their_ids_in_order) {
 }
 
 TEST_P(Publishing, push_many_accepts_an_initializer_list) {
-    const auto ids = texts().push_many({"a", "b", "c"}, {.priority = 3});
+    const auto ids = texts().push_many({"a", "b", "c"}, {.priority = 3}).ids;
     EXPECT_EQ(ids.size(), 3U);
     EXPECT_EQ(
         session().rows("SELECT payload, priority FROM jobs ORDER BY id"),
@@ -131,7 +131,7 @@ TEST_P(Publishing, push_many_accepts_an_initializer_list) {
 }
 
 TEST_P(Publishing, empty_push_many_returns_no_ids) {
-    EXPECT_TRUE(texts().push_many({}).empty());
+    EXPECT_TRUE(texts().push_many({}).ids.empty());
     EXPECT_EQ(count(), 0);
 }
 
@@ -150,7 +150,7 @@ TEST_P(Publishing, writes_all_of_a_call_or_none) {
     EXPECT_FALSE(error->server_text().empty());
     EXPECT_EQ(count(), 0);
     jobs[57] = "good";
-    EXPECT_EQ(texts().push_many(jobs).size(), 100U);
+    EXPECT_EQ(texts().push_many(jobs).ids.size(), 100U);
 }
 
 // A large push is sent in chunks, but within a single transaction.
@@ -169,7 +169,7 @@ TEST_P(Publishing, large_rows_of_a_call_are_written_in_their_order_or_not_at_all
     EXPECT_EQ(count(), 0);
 
     jobs.back() = "good";
-    const auto ids = texts().push_many(jobs);
+    const auto ids = texts().push_many(jobs).ids;
     ASSERT_EQ(ids.size(), jobs.size());
     for (std::size_t i = 0; i < jobs.size(); ++i)
         EXPECT_EQ(
@@ -189,13 +189,13 @@ TEST_P(Publishing, what_a_codec_throws_leaves_nothing_written) {
     Publisher<int, Refusing> publisher(open(), jobs(), "q");
     EXPECT_THROW(static_cast<void>(publisher.push_many(numbers)), std::runtime_error);
     EXPECT_EQ(count(), 0);
-    EXPECT_EQ(texts().push_many({"a", "b"}).size(), 2U);
+    EXPECT_EQ(texts().push_many({"a", "b"}).ids.size(), 2U);
 }
 
 TEST_P(Publishing, twenty_thousand_rows_in_one_call_is_all_or_nothing) {
     const auto rows = static_cast<std::size_t>(scaled(20'000));
     const std::vector<std::string> jobs(rows, std::string(200, 'x'));
-    EXPECT_EQ(texts().push_many(jobs).size(), rows);
+    EXPECT_EQ(texts().push_many(jobs).ids.size(), rows);
     EXPECT_EQ(count(), static_cast<long long>(rows));
 }
 
@@ -205,7 +205,7 @@ TEST_P(Publishing, keeps_ids_exact_beyond_what_a_double_holds) {
         of("ALTER TABLE jobs ALTER COLUMN id RESTART WITH 9007199254740993",
            "INSERT INTO jobs(id, payload) VALUES(9007199254740992, 'x'); DELETE FROM jobs",
            "ALTER TABLE jobs AUTO_INCREMENT = 9007199254740993"));
-    const Id id = texts().push("x");
+    const Id id = texts().push("x").id;
     EXPECT_EQ(id, Id{std::int64_t{9007199254740993}});
     EXPECT_EQ(session().one("SELECT id FROM jobs"), "9007199254740993");
     std::string claimed;
@@ -218,9 +218,9 @@ TEST_P(Publishing, keeps_ids_exact_beyond_what_a_double_holds) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     EXPECT_EQ(claimed, "9007199254740993");
-    EXPECT_EQ(recorder->all(Event::Kind::settled)[0].row, "9007199254740993");
+    EXPECT_EQ(recorder->all(Event::Type::settled)[0].row, "9007199254740993");
     EXPECT_EQ(count(), 0);
 }
 
@@ -242,7 +242,7 @@ TEST_P(Publishing, refuses_what_the_table_has_no_column_for) {
         ASSERT_TRUE(error);
         EXPECT_EQ(error->code(), ErrorCode::invalid_config);
     }
-    const Id id = texts(none).push("x");
+    const Id id = texts(none).push("x").id;
     EXPECT_EQ(session().one("SELECT id FROM jobs"), to_string(id));
 }
 
@@ -278,7 +278,7 @@ TEST_P(Publishing, a_zero_byte_is_refused_or_kept) {
     broker.subscribe(jobs(), "q", [&](const std::string& payload) { seen = payload; })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     EXPECT_EQ(seen, text);
 }
 
@@ -289,7 +289,7 @@ struct Named {
 TEST_P(Publishing, invalid_text_id_is_rejected) {
     session().run("CREATE TABLE named (id varchar(99) PRIMARY KEY)");
     Publisher<Named> publisher(open(), rowq::table<Named>("named").id("id", &Named::id));
-    EXPECT_EQ(publisher.push({"Zoë"}), Id{"Zoë"});
+    EXPECT_EQ(publisher.push({"Zoë"}).id, Id{"Zoë"});
     for (const auto& id : {std::string("\xff"), std::string("a\0b", 3)}) {
         const auto error = error_of([&] { static_cast<void>(publisher.push({id})); });
         ASSERT_TRUE(error);
@@ -350,7 +350,7 @@ TEST_P(PublishingToPostgres, returns_the_id_as_stored) {
     Publisher<Keyed> publisher(
         broker, rowq::table<Keyed>("named").id("id", &Keyed::id).column("text", &Keyed::text));
     const std::string stored = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11";
-    EXPECT_EQ(publisher.push({"A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11", "x"}), Id(stored));
+    EXPECT_EQ(publisher.push({"A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11", "x"}).id, Id(stored));
 }
 
 using PublishingOnMysql = QueueTest;

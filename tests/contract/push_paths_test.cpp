@@ -4,9 +4,9 @@
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 
-#include <rowq/client_session.hpp>
 #include <rowq/native/mysql.hpp>
 #include <rowq/native/postgres.hpp>
+#include <rowq/session.hpp>
 #include <rowq/standard_table.hpp>
 
 #include <fmt/format.h>
@@ -92,13 +92,14 @@ ROWQ_CASES(PushPaths, cases_of(ClaimStrategy::lease));
 TEST_P(PushPaths, each_job_can_have_its_own_queue_and_options) {
     open(database().url());
     std::vector<NewJob<std::string>> batch;
-    for (int i = 0; i < 25; ++i) batch.push_back({"x", {.priority = i}, "q" + std::to_string(i)});
+    for (int i = 0; i < 25; ++i)
+        batch.push_back({"x", {.queue = "q" + std::to_string(i), .priority = i}});
     batch.insert(batch.begin() + 12, {"later", {.delay = 1h, .headers = R"({"own":1})"}});
-    const auto ids = publisher->push_many(batch, {.priority = 99, .headers = R"({"all":1})"});
+    const auto ids = publisher->push_many(batch, {.priority = 99, .headers = R"({"all":1})"}).ids;
     Rows expected;
-    for (const auto& [job, own, queue] : batch)
+    for (const auto& [job, own] : batch)
         expected.push_back(
-            {to_string(ids.at(expected.size())), queue.empty() ? "q" : queue,
+            {to_string(ids.at(expected.size())), own.queue.empty() ? "q" : own.queue,
              std::to_string(own.priority.value_or(99))});
     EXPECT_EQ(session().rows("SELECT id, queue, priority FROM rowq_jobs ORDER BY id"), expected);
     const auto headers = session().one(
@@ -117,7 +118,7 @@ TEST_P(PushPaths, any_client_can_push_a_graph_in_its_own_transaction) {
     TextClient client(*own, postgres());
     for (const std::string end : {"ROLLBACK", "COMMIT"}) {
         own->run("BEGIN");
-        const auto parents = publisher->push_many(client, {"a", "b", "c"}, {.job_group = "g"});
+        const auto parents = publisher->push_many(client, {"a", "b", "c"}, {.job_group = "g"}).ids;
         EXPECT_TRUE(error_of([&] { publisher->push(client, "orphan", {.after = {999}}); }));
         publisher->push(client, "join", {.after = parents, .after_job_group = "g"});
         own->run(end);
@@ -132,17 +133,23 @@ TEST_P(PushPaths, any_client_can_push_in_its_own_transaction) {
     TextClient client(*own, postgres());
     for (const std::string end : {"ROLLBACK", "COMMIT"}) {
         own->run("BEGIN");
-        const auto id = publisher->push(client, "100% 'plain'?", {.delay = 1h});
+        const auto id = publisher->push(client, "100% 'plain'?", {.delay = 1h}).id;
         EXPECT_EQ(
             own->one("SELECT payload FROM rowq_jobs WHERE id = " + to_string(id)), "100% 'plain'?");
-        const auto ids = publisher->push_many(client, std::vector<std::string>(20, "x"));
+        const auto ids = publisher->push_many(client, std::vector<std::string>(20, "x")).ids;
         EXPECT_EQ(to_string(ids.back()), own->one("SELECT max(id) FROM rowq_jobs"));
-        const auto first = publisher->push_unique(client, "key", "a");
-        EXPECT_EQ(publisher->push_unique(client, "key", "b"), (PushResult{first.id, duplicate}));
+        const auto first = publisher->push(client, "a", {.unique_key = "key"});
         EXPECT_EQ(
-            publisher->push_unique(client, "key", "c", {OnConflict::replace}).outcome, replaced);
-        const auto many =
-            publisher->push_many_unique(client, {{"new", "d"}, {"key", "e"}}, {.window = 1h});
+            publisher->push(client, "b", {.unique_key = "key"}), (PushResult{first.id, duplicate}));
+        EXPECT_EQ(
+            publisher->push(client, "c", {.unique_key = "key", .on_conflict = OnConflict::replace})
+                .outcome,
+            replaced);
+        const auto many = publisher->push_many(
+            client,
+            std::vector<NewJob<std::string>>{
+                {"d", {.unique_key = "new"}}, {"e", {.unique_key = "key"}}},
+            {.unique_window = 1h});
         EXPECT_EQ(many.at(0).outcome, inserted);
         EXPECT_EQ(many.at(1).outcome, duplicate);
         own->run(end);
@@ -197,12 +204,12 @@ ROWQ_CASES(PushCosts, cases_where([](const Case& c) {
 TEST_P(PushCosts, of_single_jobs_and_batches) {
     open_through_relay();
     EXPECT_EQ(trips([&] { publisher->push("x"); }), 1);
-    EXPECT_EQ(trips([&] { publisher->push_unique(new_key(), "x"); }), 1);
-    EXPECT_EQ(trips([&] { publisher->push_unique("1", "x"); }), postgres() ? 1 : 2);
-    std::vector<UniqueJob<std::string>> batch(500);
+    EXPECT_EQ(trips([&] { publisher->push("x", {.unique_key = new_key()}); }), 1);
+    EXPECT_EQ(trips([&] { publisher->push("x", {.unique_key = "1"}); }), postgres() ? 1 : 2);
+    std::vector<NewJob<std::string>> batch(500);
     const auto push_batch = [&] {
-        for (auto& job : batch) job.key = new_key();
-        publisher->push_many_unique(batch);
+        for (auto& job : batch) job.options.unique_key = new_key();
+        publisher->push_many(batch);
     };
     EXPECT_EQ(trips(push_batch), postgres() ? 3 : 2);
 }
@@ -211,13 +218,14 @@ TEST_P(PushCosts, of_single_jobs_and_batches) {
 TEST_P(PushCosts, in_the_callers_transaction) {
     open(relay.emplace(database()).url());
     const auto own = connect_through(database(), relay->url());
-    publisher->push_unique("taken", "x");
+    publisher->push("x", {.unique_key = "taken"});
     own->run("BEGIN");
     const auto check = [&](auto* handle) {
         EXPECT_EQ(trips([&] { publisher->push(handle, "x"); }), 1);
         EXPECT_EQ(
-            trips([&] { publisher->push_unique(handle, new_key(), "x"); }), postgres() ? 1 : 2);
-        EXPECT_EQ(trips([&] { publisher->push_unique(handle, "taken", "x"); }), 1);
+            trips([&] { publisher->push(handle, "x", {.unique_key = new_key()}); }),
+            postgres() ? 1 : 2);
+        EXPECT_EQ(trips([&] { publisher->push(handle, "x", {.unique_key = "taken"}); }), 1);
     };
     if (postgres())
         check(static_cast<PGconn*>(own->handle()));
@@ -237,7 +245,7 @@ TEST_P(PushCosts, sixteen_threads_push_at_once_unless_the_pool_has_a_size) {
         lock_table(*locker);
         std::vector<std::future<Id>> pushes;
         for (int i = 0; i < 16; ++i)
-            pushes.push_back(std::async(std::launch::async, [&] { return all.push("x"); }));
+            pushes.push_back(std::async(std::launch::async, [&] { return all.push("x").id; }));
         EXPECT_TRUE(eventually([&] { return session().number(blocked) == (size == 0 ? 16 : 3); }));
         unlock_table(*locker);
         for (auto& push : pushes) push.get();

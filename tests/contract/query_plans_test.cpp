@@ -98,12 +98,12 @@ TEST_P(PlansOnPostgres, avoid_sequential_scans_after_the_table_grows) {
     broker.start();
     for (int id = 1; id <= 20; ++id) {
         add({.id = id});
-        ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, static_cast<std::size_t>(id)));
+        ASSERT_TRUE(eventually_settled(Outcome::Type::ack, static_cast<std::size_t>(id)));
     }
     const int rows = scaled(10'000);
     insert_range(session(), 21, 20 + rows);
     const auto all = 20U + static_cast<std::size_t>(rows);
-    ASSERT_TRUE(eventually(3 * soon, [&] { return recorder->settled(Outcome::Kind::ack) == all; }))
+    ASSERT_TRUE(eventually(3 * soon, [&] { return recorder->settled(Outcome::Type::ack) == all; }))
         << recorder->troubles();
     broker.stop();
     // Wait until the sessions have flushed their statistics.

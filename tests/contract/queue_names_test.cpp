@@ -21,7 +21,7 @@ TEST_P(QueueNames, all_queues_finds_queues_with_unusual_names) {
     broker.subscribe(jobs({.fifo = true}), all_queues, [](const std::string&) {})
         .poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, names.size())) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, names.size())) << recorder->troubles();
 }
 
 using QueueNamesOnSqlite = QueueNames;
@@ -44,13 +44,13 @@ TEST_P(QueueNamesOnSqlite, names_equal_under_the_collation_share_a_fifo_group) {
         .poll_interval(often);
     idle.subscribe(jobs({.fifo = true}), "Q", [](const std::string&) {}).poll_interval(often);
     busy.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     add({.id = 2, .priority = -1});
     idle.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 3));
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+    ASSERT_TRUE(eventually_reported(Event::Type::idle, 3));
+    EXPECT_EQ(recorder->count(Event::Type::started), 1U);
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
 }
 
 }} // namespace rowq::test

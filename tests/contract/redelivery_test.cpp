@@ -17,12 +17,12 @@ using namespace std::chrono_literals;
 class RedeliveryTest : public QueueTest {
 protected:
     // Twelve deliveries include delays of 20, 40, ... 640 ms. A slow machine only takes longer.
-    void expect_backoff(Event::Kind delivery = Event::Kind::started, std::size_t loops = 1) {
+    void expect_backoff(Event::Type delivery = Event::Type::started, std::size_t loops = 1) {
         const auto begin = std::chrono::steady_clock::now();
         const std::size_t before = recorder->count(delivery);
         ASSERT_TRUE(eventually_reported(delivery, before + 13 * loops)) << recorder->troubles();
         EXPECT_GE(std::chrono::steady_clock::now() - begin, 1s);
-        EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "keeps being redelivered"));
+        EXPECT_TRUE(recorder->has_said(Event::Type::warning, "keeps being redelivered"));
     }
     void ran(const std::string& what) {
         const std::lock_guard lock(mutex_);
@@ -43,7 +43,7 @@ protected:
         };
         broker.subscribe(jobs(roles), "q", work).workers(2).poll_interval(1h);
         broker.start();
-        ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+        ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
         EXPECT_EQ(runs(), "1111111123");
     }
     void expect_undecodable_job_is_skipped(const Roles& roles) {
@@ -62,7 +62,7 @@ protected:
         EXPECT_EQ(runs().size(), 2U);
         EXPECT_EQ(count(), 1);
         EXPECT_EQ(count("id = 1 AND attempt = 1 AND locked_until IS NULL"), 1);
-        const auto reports = recorder->all(Event::Kind::undecodable);
+        const auto reports = recorder->all(Event::Type::undecodable);
         ASSERT_EQ(reports.size(), 1U);
         EXPECT_EQ(reports.front().row, "1");
     }
@@ -84,8 +84,8 @@ TEST_P(Redelivery, of_a_failing_job_backs_off_without_a_retry_after_column) {
     };
     broker.subscribe(jobs({.retry_after = false}), "q", work).backoff(0ms, 0ms).poll_interval(1h);
     broker.start();
-    expect_backoff(Event::Kind::failed);
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 2U);
+    expect_backoff(Event::Type::failed);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 2U);
 }
 
 TEST_P(Redelivery, of_a_dropped_delivery_stops_at_max_attempts) {
@@ -97,7 +97,7 @@ TEST_P(Redelivery, of_a_dropped_delivery_stops_at_max_attempts) {
     broker.subscribe(jobs(), "q", drop_it).workers(2).max_attempts(3).dead_letter("failed");
     broker.start();
     ASSERT_TRUE(eventually(
-        [&] { return recorder->settled(Outcome::Kind::dead_letter) == 1 || runs().size() > 3; }));
+        [&] { return recorder->settled(Outcome::Type::dead_letter) == 1 || runs().size() > 3; }));
     EXPECT_EQ(runs(), "123");
 }
 
@@ -136,7 +136,7 @@ TEST_P(SessionRedelivery, of_a_job_that_kills_its_session_stops_at_max_attempts)
         .dead_letter("failed");
     broker.start();
     ASSERT_TRUE(eventually(
-        [&] { return recorder->settled(Outcome::Kind::dead_letter) == 1 || runs().size() > 3; }));
+        [&] { return recorder->settled(Outcome::Type::dead_letter) == 1 || runs().size() > 3; }));
     EXPECT_EQ(runs(), "xxx");
 }
 
@@ -147,8 +147,8 @@ TEST_P(SessionRedelivery, of_jobs_that_cannot_be_dead_lettered_starves_no_other_
     const auto work = [](const std::string& id) { return std::stoi(id) <= 2 ? retry() : ack(); };
     broker.subscribe(jobs(), "q", work).max_attempts(1).dead_letter("failed");
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 8));
-    EXPECT_EQ(recorder->count(Event::Kind::started), 10U);
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 8));
+    EXPECT_EQ(recorder->count(Event::Type::started), 10U);
 }
 
 using RedeliveryLoop = RedeliveryTest;
@@ -164,9 +164,9 @@ TEST_P(RedeliveryLoop, is_not_started_by_an_ack_that_loses_a_deadlock) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).max_attempts(1).dead_letter("failed");
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::settled)) << recorder->troubles();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 1U);
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+    ASSERT_TRUE(eventually_reported(Event::Type::settled)) << recorder->troubles();
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 1U);
 }
 
 TEST_P(RedeliveryLoop, of_dropped_deliveries_backs_off) {
@@ -193,7 +193,7 @@ TEST_P(RedeliveryLoop, between_two_dead_letter_queues_backs_off) {
     broker.subscribe(jobs(), "q", work).max_attempts(1).dead_letter("other");
     broker.subscribe(jobs(), "other", work).max_attempts(1).dead_letter("q");
     broker.start();
-    expect_backoff(Event::Kind::settled, 2);
+    expect_backoff(Event::Type::settled, 2);
 }
 
 TEST_P(RedeliveryLoop, of_a_custom_ack_that_leaves_the_job_due_backs_off) {
@@ -214,7 +214,7 @@ TEST_P(RedeliveryLoop, of_endless_conflicts_ends_in_the_dead_letter) {
     };
     broker.subscribe(jobs(), "q", work).max_attempts(1).dead_letter("failed");
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::dead_letter));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::dead_letter));
 }
 
 }} // namespace rowq::test

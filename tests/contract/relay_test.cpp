@@ -87,14 +87,14 @@ TEST_P(Relaying, publishes_keys_side_by_side_from_one_claim) {
     for (const auto& [key, payloads] : stored) EXPECT_EQ(payloads, "xxy");
     EXPECT_EQ(ids.size(), 15U);
     EXPECT_EQ(rounds, 3);
-    EXPECT_EQ(recorder->count(Event::Kind::claimed), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::claimed), 1U);
 }
 
 TEST_P(Relaying, takes_few_large_events_at_a_time) {
     push("a", std::vector(46, std::string(200'000, 'x')));
     drain();
     EXPECT_EQ(ids.size(), 46U);
-    EXPECT_EQ(recorder->count(Event::Kind::claimed), 4U); // 16, then the 10 that fit into 2 MiB
+    EXPECT_EQ(recorder->count(Event::Type::claimed), 4U); // 16, then the 10 that fit into 2 MiB
 }
 
 TEST_P(Relaying, finds_the_rejected_message_and_blocks_only_its_key) {
@@ -116,8 +116,8 @@ TEST_P(Relaying, repeats_an_unconfirmed_message_in_its_place_and_with_its_id) {
     drain();
     EXPECT_EQ(stored, (Stored{{"a", "123"}}));
     EXPECT_EQ(ids.size(), 3U);
-    EXPECT_EQ(recorder->settled(Outcome::Kind::retry_after), 0U);
-    EXPECT_EQ(recorder->settled(Outcome::Kind::snooze), 2U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::retry_after), 0U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::snooze), 2U);
 }
 
 TEST_P(Relaying, uses_no_attempt_in_an_outage_and_says_why_it_waits) {
@@ -136,7 +136,7 @@ TEST_P(Relaying, uses_no_attempt_in_an_outage_and_says_why_it_waits) {
     }));
     EXPECT_EQ(session().column("SELECT attempt FROM outbox"), (std::vector<std::string>{"1", "1"}));
     is_down = false;
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 3));
     EXPECT_EQ(stored, (Stored{{"a", "123"}}));
     EXPECT_TRUE(eventually([&] { return worker->health().ready; }));
 }
@@ -150,11 +150,11 @@ TEST_P(Relaying, finds_the_failing_topic_and_lets_only_its_jobs_wait) {
     };
     subscribe("{partition_key}").max_attempts(1);
     worker->start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 4));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 4));
     ASSERT_TRUE(eventually([&] { return !worker->health().ready; }));
     EXPECT_EQ(worker->health().subscriptions.at(0).destination_error, "topic \"b\": forbidden");
     *is_forbidden = false;
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 6));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 6));
     EXPECT_EQ(stored, (Stored{{"a", "12"}, {"b", "12"}, {"c", "12"}}));
     EXPECT_TRUE(worker->health().ready);
 }
@@ -162,13 +162,13 @@ TEST_P(Relaying, finds_the_failing_topic_and_lets_only_its_jobs_wait) {
 TEST_P(Relaying, bounds_the_refusals_of_a_batch_of_forbidden_topics) {
     for (int key = 0; key < 100; ++key) push(std::to_string(key), {"1"});
     answer = [this](const relay::Message&) {
-        if (recorder->count(Event::Kind::settled) > 0) return Status::confirmed;
+        if (recorder->count(Event::Type::settled) > 0) return Status::confirmed;
         EXPECT_LE(rounds, 32);
         throw relay::DestinationError("forbidden");
     };
     subscribe("{partition_key}").workers(1).max_attempts(1);
     worker->start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 100));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 100));
 }
 
 TEST_P(Relaying, maps_columns_and_headers) {

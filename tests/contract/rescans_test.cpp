@@ -43,7 +43,7 @@ TEST_P(FinishedHead, is_not_read_by_claims_and_hides_no_job) {
         .workers(2);
     worker.start();
     std::size_t acks = 0;
-    const auto runs = [&] { return eventually_settled(Outcome::Kind::ack, ++acks); };
+    const auto runs = [&] { return eventually_settled(Outcome::Type::ack, ++acks); };
     const auto entries_per_claim = [&] {
         std::vector<long long> entries;
         while (entries.size() < 31 && !HasFailure()) {
@@ -76,7 +76,7 @@ TEST_P(FinishedHead, lets_few_jobs_of_a_backlog_overtake_an_urgent_one) {
     auto worker = broker();
     const auto handler = [&](const std::string&, const Delivery& job) {
         const int start = ++starts;
-        if (std::get<std::int64_t>(job.id()) > 101'000) urgent_start = start;
+        if (job.id().integer() > 101'000) urgent_start = start;
         std::this_thread::sleep_for(std::chrono::milliseconds(150));
     };
     worker.subscribe(jobs().where(OldSnapshot::counting), "q", handler).max_in_flight(1);

@@ -23,7 +23,7 @@ protected:
 
     Id push(
         const std::string& payload, const PushOptions& how = {}, const std::string& queue = "q") {
-        return Publisher<std::string>(*client, *table, queue).push(payload, how);
+        return Publisher<std::string>(*client, *table, queue).push(payload, how).id;
     }
     void drain(auto handler, const std::string& queue = "q") {
         auto worker = broker();
@@ -77,7 +77,7 @@ protected:
         std::size_t pushed = 0;
         const auto finishes = [&](const char* payload) {
             push(payload);
-            return eventually_settled(Outcome::Kind::ack, ++pushed);
+            return eventually_settled(Outcome::Type::ack, ++pushed);
         };
         for (const char* payload : {"plain", "write"}) {
             for (int i = 0; i < 4; ++i)
@@ -109,9 +109,12 @@ ROWQ_CASES(RunHistoryOnServers, cases_where([](const Case& c) {
 
 TEST_P(RunHistory, has_each_run_of_a_job_that_is_gone_and_can_push_it_again) {
     const PushOptions how{
-        .kind = "mail", .priority = 3, .headers = R"({"a": 1})", .partition_key = "acme"};
-    const Id id =
-        Publisher<std::string>(*client, *table, "q").push_unique("u", "to ann", {.push = how}).id;
+        .kind = "mail",
+        .unique_key = "u",
+        .priority = 3,
+        .headers = R"({"a": 1})",
+        .partition_key = "acme"};
+    const Id id = Publisher<std::string>(*client, *table, "q").push("to ann", how).id;
     int calls = 0;
     const auto handler = [&](const std::string&, const Delivery& job) {
         job.log("call " + std::to_string(++calls));
@@ -162,7 +165,7 @@ TEST_P(RunHistory, has_interruptions_expiries_and_the_actions_of_operators) {
         return retry();
     });
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     EXPECT_TRUE(eventually([&] { return outcomes({late}) == "expired"; }));
     worker.stop();
     admin->delete_job(id);
@@ -216,7 +219,7 @@ TEST_P(RunHistoryOnServers, loses_only_the_records_that_the_database_rejects) {
     session().run("ALTER TABLE rowq_history ADD CHECK (kind <> 'bad')");
     for (int i = 0; i < 12; ++i) push("x", {.kind = i % 2 == 0 ? "bad" : "good"});
     drain([](const std::string&) {});
-    EXPECT_EQ(recorder->count(Event::Kind::started), 12U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 12U);
     EXPECT_EQ(rows_of("rowq_history"), 6);
 }
 
@@ -425,7 +428,7 @@ TEST_P(RunHistoryOfLeases, is_dated_and_pruned_by_the_clock_of_the_database) {
     worker.start();
     clock->days = 9;
     push("x", {.kind = "new"});
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     session().run("UPDATE rowq_history SET ended_us = 1 WHERE job_id = '10'");
     ASSERT_TRUE(eventually(
         3 * soon, [&] { return rows_of("rowq_history WHERE job_id = '10'") == 0; }, 100ms));

@@ -99,7 +99,7 @@ TEST_P(Schedules, deliver_one_job_for_each_run_with_its_time) {
         if (i == 0) one.subscribe(jobs(), "q", handle); // the other only schedules
         one.start();
     }
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();
     brokers.clear();
     for (std::size_t i = 1; i < runs.size(); ++i) EXPECT_EQ(runs[i].time - runs[i - 1].time, 1s);
 }
@@ -315,7 +315,7 @@ TEST_P(Schedules, catch_up_to_their_limit_while_broken_ones_back_off) {
     EXPECT_EQ(count("queue = 'q'"), 12);
     EXPECT_NE(stored("zone").error.find("no time zone"), std::string::npos);
     EXPECT_EQ(stored("zone").next_run, overdue) << "it stays due for a process that has the zone";
-    EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "schedule \"newer\": this version"));
+    EXPECT_TRUE(recorder->has_said(Event::Type::warning, "schedule \"newer\": this version"));
 
     session().run("DELETE FROM jobs WHERE id = 1000");
     ASSERT_TRUE(eventually(2 * soon, [&] { return stored("rejected").error.empty(); }));

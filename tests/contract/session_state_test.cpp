@@ -63,7 +63,7 @@ protected:
         worker.start();
         const auto warnings = recorder->troubles();
         EXPECT_TRUE(eventually([&] {
-            return recorder->settled(Outcome::Kind::ack) >= 3 || recorder->troubles() != warnings;
+            return recorder->settled(Outcome::Type::ack) >= 3 || recorder->troubles() != warnings;
         }));
         ASSERT_EQ(recorder->troubles().substr(warnings.size(), 500), "");
         publisher.push(payload);

@@ -108,7 +108,7 @@ protected:
         Broker worker(relay.url(), options().lease(1h));
         worker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(1h);
         worker.start();
-        ASSERT_TRUE(eventually_reported(Event::Kind::started));
+        ASSERT_TRUE(eventually_reported(Event::Type::started));
         session().run(meanwhile);
         relay.hold_answers();
         const int sent = relay.round_trips();
@@ -118,11 +118,11 @@ protected:
         relay.cut();
         relay.hold_answers(false);
         ASSERT_TRUE(
-            eventually([&] { return recorder->count(Event::Kind::settled) > 0 || errors() > 0; }));
+            eventually([&] { return recorder->count(Event::Type::settled) > 0 || errors() > 0; }));
     }
 
     [[nodiscard]] std::ptrdiff_t errors() const {
-        return std::ranges::count(recorder->all(Event::Kind::error), "1", &RecordedEvent::row);
+        return std::ranges::count(recorder->all(Event::Type::error), "1", &RecordedEvent::row);
     }
 };
 // This driver prepares nothing, so the first message is the commit.
@@ -132,13 +132,13 @@ ROWQ_CASES(LostAckReplies, cases_where([](const Case& c) {
 
 TEST_P(LostAckReplies, count_as_committed_if_the_row_is_gone) {
     lose_reply("DO 0");
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 1U) << recorder->troubles();
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 1U) << recorder->troubles();
     EXPECT_EQ(count(), 0);
 }
 
 TEST_P(LostAckReplies, do_not_count_as_committed_if_a_failover_lost_the_claim) {
     lose_reply("UPDATE jobs SET locked_until = NULL, retry_after = " + literal(far_future));
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 0U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 0U);
     EXPECT_EQ(count(), 1);
 }
 

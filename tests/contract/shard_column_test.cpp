@@ -130,7 +130,7 @@ protected:
         EXPECT_TRUE(eventually([&] { return count("bucket = 8") == 0; })) << recorder->troubles();
         Publisher<std::string> publisher(worker, jobs(), "q");
         for (int i = 0; i < 100; ++i) EXPECT_NO_THROW(publisher.push("job"));
-        EXPECT_TRUE(eventually([&] { return recorder->settled(Outcome::Kind::ack) == 106; }))
+        EXPECT_TRUE(eventually([&] { return recorder->settled(Outcome::Type::ack) == 106; }))
             << recorder->troubles();
         mend();
         EXPECT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
@@ -250,12 +250,12 @@ TEST_P(Shards, pushes_spread_except_for_the_jobs_of_one_key) {
     std::vector<std::string> payloads;
     for (int i = 0; i < 25; ++i) payloads.push_back(std::to_string(i));
     std::vector<std::string> ids;
-    for (const auto& id : publisher.push_many(payloads)) ids.push_back(rowq::to_string(id));
+    for (const auto& id : publisher.push_many(payloads).ids) ids.push_back(rowq::to_string(id));
     EXPECT_EQ(
         ids,
         session().column(
             "SELECT id FROM jobs WHERE length(payload) < 3 ORDER BY CAST(payload AS integer)"));
-    const auto unique = error_of([&] { publisher.push_unique("key", "job"); });
+    const auto unique = error_of([&] { publisher.push("job", {.unique_key = "key"}); });
     ASSERT_TRUE(unique);
     EXPECT_EQ(unique->code(), ErrorCode::invalid_config);
 }
@@ -303,8 +303,8 @@ TEST_P(Shards, every_outcome_finds_its_row) {
         .poll_interval(often)
         .drain();
     broker.run();
-    EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 54U);
+    EXPECT_EQ(recorder->count(Event::Type::error), 0U) << recorder->troubles();
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 54U);
     EXPECT_EQ(count(), 6);
     EXPECT_EQ(count("failed_at IS NOT NULL AND locked_until IS NULL"), 6);
 }
@@ -322,7 +322,7 @@ TEST_P(Shards, leases_in_several_are_renewed) {
     broker.start();
     const auto renewed_all = [](const RecordedEvent& event) { return event.count == 3; };
     EXPECT_TRUE(eventually([&] {
-        return std::ranges::any_of(recorder->all(Event::Kind::renewed), renewed_all);
+        return std::ranges::any_of(recorder->all(Event::Type::renewed), renewed_all);
     })) << recorder->troubles();
     std::unique_lock lock(mutex);
     auto deliveries = std::move(held);
@@ -446,7 +446,7 @@ TEST_P(Shards, schedules_enqueue_into_the_shard_of_their_key) {
              .overlap = Overlap::skip});
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually([&] { return recorder->settled(Outcome::Kind::ack) >= 2; }));
+    EXPECT_TRUE(eventually([&] { return recorder->settled(Outcome::Type::ack) >= 2; }));
     EXPECT_EQ(recorder->troubles(), "");
 }
 
@@ -566,7 +566,7 @@ TEST_P(ShardsOnCitus, pauses_limits_cancels_and_schedules_hold_on_data_nodes) {
     }
     ASSERT_TRUE(eventually([&] { return admin.workers().size() == 2 && count() > 21; }))
         << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 0U);
     EXPECT_EQ(
         session()
             .rows("SELECT FROM jobs WHERE payload = 'tick' GROUP BY headers HAVING count(*) > 1")
@@ -576,7 +576,7 @@ TEST_P(ShardsOnCitus, pauses_limits_cancels_and_schedules_hold_on_data_nodes) {
     EXPECT_TRUE(eventually(
         [&] { return ticks > 1 && count("payload <> 'tick' AND failed_at IS NULL") == 0; }));
     EXPECT_EQ(count("failed_at IS NOT NULL"), 2);
-    EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::error), 0U) << recorder->troubles();
 }
 
 TEST_P(ShardsOnCitus, one_queue_spreads_evenly_and_is_counted) {
@@ -649,9 +649,9 @@ TEST_P(ShardsOnCitus, shards_move_under_load) {
     const int hot = detail::all_shards.at(
         static_cast<std::size_t>(session().number("SELECT hashtext('hot') & 31")));
     for (const char* mode : {"force_logical", "block_writes", "force_logical", "block_writes"}) {
-        const auto before = recorder->settled(Outcome::Kind::ack);
+        const auto before = recorder->settled(Outcome::Type::ack);
         EXPECT_TRUE(
-            eventually([&] { return recorder->settled(Outcome::Kind::ack) > before + 100; }));
+            eventually([&] { return recorder->settled(Outcome::Type::ack) > before + 100; }));
         move_shard(hot, mode);
     }
     producer = {};
@@ -694,7 +694,7 @@ TEST_P(ShardsOnCitus, a_locked_row_delays_only_its_own_ack) {
     EXPECT_EQ(count(), 1);
     holder->run("ROLLBACK");
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
-    EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::error), 0U) << recorder->troubles();
 }
 
 TEST_P(ShardsOnCitus, a_locked_shard_is_reported_as_a_lock) {

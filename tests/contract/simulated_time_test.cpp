@@ -96,7 +96,7 @@ TEST_F(SimulatedTime, three_brokers_go_through_a_day) {
     EXPECT_EQ(calls("flaky"), 4);
     EXPECT_EQ(rows("rowq_jobs WHERE processed_at IS NULL"), 0);
     EXPECT_EQ(rows("rowq_jobs WHERE queue = 'hourly'"), 4) << "those since 21:00";
-    EXPECT_EQ(recorder->count(Event::Kind::error) + recorder->count(Event::Kind::warning), 0)
+    EXPECT_EQ(recorder->count(Event::Type::error) + recorder->count(Event::Type::warning), 0)
         << recorder->troubles();
 }
 
@@ -144,7 +144,7 @@ TEST_F(SimulatedTime, a_lease_is_renewed_until_the_job_times_out) {
     EXPECT_EQ(rows("rowq_jobs WHERE julianday(locked_until) > julianday('now')"), 1);
     for (int i = 0; i < 36; ++i) broker.jump(5s, soon);
     EXPECT_TRUE(stop.stop_requested());
-    EXPECT_EQ(recorder->count(Event::Kind::timed_out), 1);
+    EXPECT_EQ(recorder->count(Event::Type::timed_out), 1);
 }
 
 TEST_F(SimulatedTime, the_lease_of_a_crashed_worker_expires) {
@@ -175,9 +175,9 @@ TEST_F(SimulatedTime, another_broker_is_elected_when_the_maintainer_stops) {
 TEST_F(SimulatedTime, a_deferred_job_has_run_when_the_broker_is_quiet) {
     broker.subscribe(jobs, "q", [this](const std::string& payload) {
         if (payload == "first")
-            to("q").push_unique("key", "second", {.on_conflict = OnConflict::follow});
+            to("q").push("second", {.unique_key = "key", .on_conflict = OnConflict::follow});
     });
-    to("q").push_unique("key", "first");
+    to("q").push("first", {.unique_key = "key"});
     broker.wait_until_quiet(soon);
     EXPECT_EQ(calls("q"), 2);
 }

@@ -29,10 +29,10 @@ TEST_P(StalledKeys, a_blocked_ack_does_not_stop_other_keys) {
     };
     broker.subscribe(jobs({.partition_key = true}), "q", work).workers(4);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, total - 3)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, total - 3)) << recorder->troubles();
     blocker->run("ROLLBACK");
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, total)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::started), total);
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, total)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::started), total);
 }
 
 TEST_P(StalledKeys, work_resumes_after_a_table_lock) {
@@ -42,13 +42,13 @@ TEST_P(StalledKeys, work_resumes_after_a_table_lock) {
     const auto work = [](const std::string&) { std::this_thread::sleep_for(50ms); };
     broker.subscribe(jobs({.partition_key = true}), "q", work).workers(4);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 16)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 16)) << recorder->troubles();
     const auto migration = database().connect();
     lock_table(*migration);
     std::this_thread::sleep_for(2s); // the length of the migration
     unlock_table(*migration);
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, total)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::started), total);
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, total)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::started), total);
 }
 
 }} // namespace rowq::test

@@ -3,6 +3,8 @@
 #include "support/relay_to.hpp"
 #include "support/step_session.hpp"
 
+#include <rowq/internal/step_call.hpp>
+
 #include <future>
 #include <latch>
 #include <list>
@@ -84,7 +86,7 @@ protected:
         flow.step("slow", [&] { note("slow"), gate.wait(); });
     }
     Id child_of(Flow flow, Text payload = "child", const PushOptions& with = {.keep_result = 1h}) {
-        return flow.step("push", [&](Tx& tx) { return publisher->push(tx, payload, with); });
+        return flow.step("push", [&](Tx& tx) { return publisher->push(tx, payload, with).id; });
     }
     [[nodiscard]] ResultState fate(const Id& id = 1) { return client->result(id, soon).state; }
     // Starts a job that swallows everything, and holds it in its first step.
@@ -385,7 +387,7 @@ TEST_P(DurableSteps, delay_the_settlement_of_a_handler_that_has_left_them_behind
         });
         if (reaches("slow")) throw Declined();
     });
-    ASSERT_TRUE(eventually_reported(Event::Kind::failed));
+    ASSERT_TRUE(eventually_reported(Event::Type::failed));
     EXPECT_EQ(fate(push("child")), dead);
     EXPECT_EQ(count("id = 1 AND errors IS NULL"), 1);
     gate.open();
@@ -501,7 +503,7 @@ TEST_P(DurableStepsOnLeases, do_not_take_a_pause_for_a_cancel) {
     admin().pause("1");
     run([&](Flow flow) { step(flow, "a"), step(flow, "b"); });
     EXPECT_EQ(fate(push("x")), done);
-    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 1U);
 }
 
 TEST_P(DurableStepsOnLeases, replay_the_winner_of_a_race) {
@@ -609,7 +611,7 @@ TEST_P(DurableSteps, that_fail_show_in_the_history_the_error_groups_and_the_even
     };
     ASSERT_TRUE(eventually([&] { return failed_runs().size() == 3; }));
     EXPECT_EQ(failed_runs().back().error, "step \"a\" failed: declined");
-    EXPECT_EQ(recorder->count(Event::Kind::failed), 3U);
+    EXPECT_EQ(recorder->count(Event::Type::failed), 3U);
     EXPECT_EQ(admin().error_groups().at(0).summary, "step \"b\" failed: declined");
     EXPECT_EQ(admin().error_groups().at(0).retrying.value, 1);
     EXPECT_EQ(admin().explain(1).reasons.at(0).code, "backing_off");
@@ -812,7 +814,7 @@ TEST_P(DurableStepsOnLeases, find_the_events_and_signals_that_came_during_a_long
             note(flow.wait_for_event(name, 0s).value_or("-"));
         note(flow.wait_for_signal("s", 0s).value_or("-"));
     });
-    const auto job = Publisher<std::string>(testing, table, "q").push("x");
+    const auto job = Publisher<std::string>(testing, table, "q").push("x").id;
     client->send_event("paid", "event");
     client->send_event("brief", "expired", 1h);
     for (const auto* value : {"signal", "unconsumed"}) client->send_signal(job, "s", value);

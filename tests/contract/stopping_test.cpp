@@ -29,13 +29,13 @@ TEST_P(Stopping, waits_for_running_handlers_and_settles_them) {
         .workers(3)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started, 3));
+    ASSERT_TRUE(eventually_reported(Event::Type::started, 3));
     broker.stop();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 3U) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::started), 3U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 3U) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::started), 3U);
     EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL"), 7) << "the others are due as before";
-    EXPECT_EQ(recorder->count(Event::Kind::stopping), 1U);
-    const auto stopped = recorder->all(Event::Kind::stopped);
+    EXPECT_EQ(recorder->count(Event::Type::stopping), 1U);
+    const auto stopped = recorder->all(Event::Type::stopped);
     ASSERT_EQ(stopped.size(), 1U);
     EXPECT_EQ(stopped[0].count, 0U);
 }
@@ -49,7 +49,7 @@ TEST_P(Stopping, finishes_while_the_database_is_blocked) {
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(often);
     broker.start();
     if (settles) {
-        ASSERT_TRUE(eventually_reported(Event::Kind::started));
+        ASSERT_TRUE(eventually_reported(Event::Type::started));
     }
     lock_table(session());
     gate.open();
@@ -114,27 +114,27 @@ TEST_P(Stopping, releases_what_still_runs_after_the_grace_and_refuses_its_late_a
                 })
             .poll_interval(often);
         broker.start();
-        ASSERT_TRUE(eventually_reported(Event::Kind::started));
+        ASSERT_TRUE(eventually_reported(Event::Type::started));
         broker.stop();
-        const auto stopped = recorder->all(Event::Kind::stopped);
+        const auto stopped = recorder->all(Event::Type::stopped);
         ASSERT_EQ(stopped.size(), 1U);
         EXPECT_EQ(stopped[0].count, 1U);
         EXPECT_EQ(count("locked_until IS NULL"), 2);
-        EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
+        EXPECT_EQ(recorder->count(Event::Type::error), 0U) << recorder->troubles();
 
         Broker next(database().url(), options().observer(next_told));
         next.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
         next.start();
-        EXPECT_TRUE(eventually([&] { return next_told->settled(Outcome::Kind::ack) == 2; }))
+        EXPECT_TRUE(eventually([&] { return next_told->settled(Outcome::Type::ack) == 2; }))
             << next_told->troubles();
         gate.open();
-        ASSERT_TRUE(eventually_reported(Event::Kind::error));
+        ASSERT_TRUE(eventually_reported(Event::Type::error));
     }
-    const RecordedEvent recorded = recorder->all(Event::Kind::error).front();
+    const RecordedEvent recorded = recorder->all(Event::Type::error).front();
     ASSERT_TRUE(recorded.error);
     EXPECT_EQ(recorded.error->code(), lease() ? ErrorCode::lease_lost : ErrorCode::lock_lost);
     EXPECT_EQ(recorded.row, "1");
-    EXPECT_EQ(recorder->count(Event::Kind::settled), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::settled), 0U);
 }
 
 // stop() is called during a claim, so the jobs arrive when handlers may no longer start.
@@ -142,7 +142,7 @@ TEST_P(Stopping, releases_unstarted_jobs_without_spending_attempts) {
     Broker broker(database().url(), options().grace(soon));
     broker.subscribe(jobs(), "q", [](const std::string&) {}).workers(10).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
     const auto blocker = database().connect();
     lock_table(*blocker);
     insert_range(*blocker, 1, 10);
@@ -153,18 +153,18 @@ TEST_P(Stopping, releases_unstarted_jobs_without_spending_attempts) {
         }));
     }
     std::jthread stopping([&] { broker.stop(); });
-    ASSERT_TRUE(eventually_reported(Event::Kind::stopping));
+    ASSERT_TRUE(eventually_reported(Event::Type::stopping));
     unlock_table(*blocker);
     stopping.join();
-    EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 0U);
     EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL"), 10) << recorder->troubles();
     EXPECT_EQ(recorder->troubles(), "");
     auto next_told = std::make_shared<Recorder>();
     Broker next(database().url(), options().observer(next_told));
     next.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     next.start();
-    EXPECT_TRUE(eventually([&] { return next_told->settled(Outcome::Kind::ack) == 10; }));
-    for (const RecordedEvent& recorded : next_told->all(Event::Kind::started))
+    EXPECT_TRUE(eventually([&] { return next_told->settled(Outcome::Type::ack) == 10; }));
+    for (const RecordedEvent& recorded : next_told->all(Event::Type::started))
         EXPECT_EQ(recorded.attempt, 1);
 }
 
@@ -174,7 +174,7 @@ TEST_P(Stopping, is_idempotent) {
     broker.start();
     broker.stop();
     broker.stop();
-    EXPECT_EQ(recorder->count(Event::Kind::stopped), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::stopped), 1U);
 }
 
 TEST_P(Stopping, before_start_returns_immediately) {
@@ -191,8 +191,8 @@ TEST_P(Stopping, can_be_asked_for_by_a_handler) {
     broker.subscribe(jobs(), "q", [&](const std::string&) { broker.request_stop(); })
         .poll_interval(often);
     broker.run();
-    EXPECT_GE(recorder->settled(Outcome::Kind::ack), 1U);
-    EXPECT_EQ(recorder->count(Event::Kind::stopped), 1U);
+    EXPECT_GE(recorder->settled(Outcome::Type::ack), 1U);
+    EXPECT_EQ(recorder->count(Event::Type::stopped), 1U);
     EXPECT_EQ(recorder->troubles(), "");
 }
 
@@ -205,8 +205,8 @@ TEST_P(Stopping, by_a_handler_is_refused_at_once) {
             jobs(), "q", [&](const std::string&) { error = error_of([&] { broker.stop(); }); })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::stopping), 0U);
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::stopping), 0U);
     broker.stop();
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::invalid_config);
@@ -242,7 +242,7 @@ TEST_P(Stopping, when_drained_leaves_an_empty_queue) {
         .poll_interval(often)
         .drain();
     broker.run();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 50U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 50U);
     EXPECT_EQ(count(), 1);
 }
 
@@ -250,7 +250,7 @@ TEST_P(Stopping, closes_all_connections) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
     broker.stop();
     if (postgres()) {
         EXPECT_TRUE(eventually([&] {
@@ -266,15 +266,15 @@ TEST_P(Stopping, concurrent_calls_both_wait) {
     Broker broker(database().url(), options().grace(soon));
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     std::jthread first([&] { broker.stop(); });
-    ASSERT_TRUE(eventually_reported(Event::Kind::stopping));
+    ASSERT_TRUE(eventually_reported(Event::Type::stopping));
     std::jthread opener([&] {
         std::this_thread::sleep_for(50ms);
         gate.open();
     });
     broker.stop();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 1U) << "it returned while a handler ran";
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 1U) << "it returned while a handler ran";
 }
 
 TEST_P(Stopping, when_drained_waits_for_queues_that_others_filled_again) {
@@ -290,7 +290,7 @@ TEST_P(Stopping, when_drained_waits_for_queues_that_others_filled_again) {
             [&](const std::string&) {
                 // Wait until the first queue has been found empty.
                 static_cast<void>(
-                    eventually([&] { return recorder->count(Event::Kind::idle) > 0; }));
+                    eventually([&] { return recorder->count(Event::Type::idle) > 0; }));
                 for (int i = 0; i < 3; ++i)
                     static_cast<void>(Publisher<std::string>(broker, jobs(), "first").push("x"));
             })
@@ -311,7 +311,7 @@ TEST_P(StoppingLeases, finishes_even_if_release_is_blocked) {
     Gate gate;
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     lock_table(session());
     const auto begun = std::chrono::steady_clock::now();
     broker.stop();
@@ -376,7 +376,7 @@ TEST_P(StoppingLeases, signals_all_subscriptions_before_waiting) {
     broker.start();
     // Not asserted: if the machine stalls for a second, the prefetched job is already released.
     static_cast<void>(eventually(1s, [&] { return count("locked_until IS NOT NULL") == 3; }));
-    ASSERT_TRUE(eventually_reported(Event::Kind::started, 2));
+    ASSERT_TRUE(eventually_reported(Event::Type::started, 2));
     session().run(
         of("BEGIN; SELECT 1 FROM jobs FOR UPDATE", "BEGIN IMMEDIATE",
            "BEGIN; SELECT 1 FROM jobs FOR UPDATE"));
@@ -385,7 +385,7 @@ TEST_P(StoppingLeases, signals_all_subscriptions_before_waiting) {
     unlock_table(session());
     gate.open();
     stopping.join();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 2U) << recorder->troubles();
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 2U) << recorder->troubles();
     EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL"), 1);
 }
 
@@ -417,7 +417,7 @@ TEST_P(StoppingDeferredJobs, releases_all_that_handlers_have_kept) {
         return kept.size() == static_cast<std::size_t>(rows);
     }));
     broker.stop();
-    EXPECT_EQ(recorder->all(Event::Kind::stopped).at(0).count, static_cast<std::size_t>(rows));
+    EXPECT_EQ(recorder->all(Event::Type::stopped).at(0).count, static_cast<std::size_t>(rows));
     EXPECT_EQ(count("locked_until IS NULL"), rows);
 }
 

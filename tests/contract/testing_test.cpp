@@ -81,7 +81,7 @@ TEST_P(TestTools, advance_makes_delayed_jobs_due) {
     ASSERT_EQ(broker->calls().size(), 1);
     const auto failed = broker->calls().front();
     EXPECT_EQ(failed.error, "not yet, ada");
-    EXPECT_EQ(failed.outcome->kind(), Outcome::Kind::retry_after);
+    EXPECT_EQ(failed.outcome->type(), Outcome::Type::retry_after);
     EXPECT_EQ(nlohmann::json::parse(failed.headers)["from"], "alan");
     broker->advance(1min);
     broker->wait_until_quiet();
@@ -104,7 +104,7 @@ TEST_P(TestTools, advance_applies_to_later_pushes) {
 TEST_P(TestTools, timeout_names_the_running_job) {
     Gate gate;
     broker->subscribe(mails, "first", [&](const std::string&) { gate.wait(); });
-    const auto id = Publisher<std::string>(*broker, mails, "first").push("ada");
+    const auto id = Publisher<std::string>(*broker, mails, "first").push("ada").id;
     broker->start();
     ASSERT_TRUE(eventually([&] { return !broker->calls().empty(); }));
     try {

@@ -2,6 +2,7 @@
 #include "support/matrix.hpp"
 
 #include <rowq/admin.hpp>
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 
 #include <spawn.h>
@@ -46,7 +47,7 @@ TEST_P(GuestThreads, have_names_and_block_the_signals_of_the_host_but_not_of_a_p
     broker.subscribe(jobs(), "q", [](const std::string&) {});
     add({.id = 1});
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
 
     const auto all_have = [&](const char* field, const auto& is_right) {
         return eventually([&] {
@@ -76,7 +77,7 @@ TEST_P(GuestThreads, leave_sigterm_to_a_host_that_waits_for_it) {
     sigaddset(&awaited, SIGTERM);
     pthread_sigmask(SIG_BLOCK, &awaited, nullptr);
     broker.start();
-    EXPECT_TRUE(eventually_reported(Event::Kind::started));
+    EXPECT_TRUE(eventually_reported(Event::Type::started));
 
     kill(getpid(), SIGTERM);
     int received = 0;
@@ -100,7 +101,7 @@ TEST_P(GuestThreads, let_a_handler_terminate_its_child) {
     });
     add({.id = 1});
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_TRUE(WIFSIGNALED(status));
 }
 
@@ -157,7 +158,7 @@ TEST_P(IdleWorker, keeps_its_handlers_thread_and_syncs_for_jobs_but_not_for_hear
     Publisher<std::string> publisher(broker, table, "q");
     publisher.push("first");
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
 
     const auto last_heartbeat = [&] {
         return session().number("SELECT coalesce(max(heartbeat_ms), 0) FROM rowq_workers");
@@ -176,7 +177,7 @@ TEST_P(IdleWorker, keeps_its_handlers_thread_and_syncs_for_jobs_but_not_for_hear
     Publisher<std::string>(broker, table, "unread").push("durable");
     EXPECT_EQ(LogSyncs::count, before + 1);
     publisher.push("second");
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2));
     EXPECT_EQ(jobs_of_thread, 2);
 }
 

@@ -6,8 +6,8 @@
 #include "support/relay_to.hpp"
 
 #include <rowq/admin.hpp>
-#include <rowq/adopt.hpp>
 #include <rowq/control.hpp>
+#include <rowq/internal/adopt.hpp>
 #include <rowq/publisher.hpp>
 #include <rowq/standard_table.hpp>
 
@@ -101,7 +101,7 @@ TEST_P(ForeignTables, stop_claims_after_a_reconnect_until_they_are_gone) {
 
     session().run("DROP FOREIGN TABLE far");
     add({.id = 1});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
 }
 
 class SeveralWriters : public TopologyTest {
@@ -136,18 +136,18 @@ TEST_P(SeveralWriters, allow_only_unordered_leases_unless_one_writer_is_declared
 TEST_P(SeveralWriters, get_a_unique_index_that_is_all_null_for_jobs_without_a_key) {
     auto plain = broker();
     const auto table = create_standard_table(plain);
-    Publisher<std::string>(plain, table, "a").push_unique("key", "");
+    Publisher<std::string>(plain, table, "a").push("", {.unique_key = "key"});
     Publisher<std::string>(plain, table, "a").push("");
     RelayTo node(database());
     pose_as_galera(node);
     Broker galera(node.url(), options());
     EXPECT_NE(finding(galera, table, "schema_warning").find("Galera"), std::string::npos);
 
-    init_standard_table(galera);
+    create_standard_table(galera, {.upgrade = true});
     EXPECT_EQ(finding(galera, table, "schema_warning"), "");
-    init_standard_table(galera);
+    create_standard_table(galera, {.upgrade = true});
     for (const char* queue : {"a", "b", "b", "B"})
-        Publisher<std::string>(galera, table, queue).push_unique("key", "");
+        Publisher<std::string>(galera, table, queue).push("", {.unique_key = "key"});
     EXPECT_EQ(
         session().column("SELECT COALESCE(unique_queue, '-') FROM rowq_jobs ORDER BY id"),
         (std::vector<std::string>{"a", "-", "b", "B"}));
@@ -158,7 +158,7 @@ TEST_P(SeveralWriters, hide_the_column_of_that_index_from_proposals_and_handlers
     pose_as_galera(node);
     Broker galera(node.url(), options());
     const AnyTable table = create_standard_table(galera);
-    Publisher<std::string>(galera, table, "a").push_unique("key", "");
+    Publisher<std::string>(galera, table, "a").push("", {.unique_key = "key"});
 
     const auto proposal = propose_table(galera, "rowq_jobs");
     EXPECT_EQ(proposal.toml.find("unique_queue"), std::string::npos) << proposal.toml;
@@ -181,13 +181,14 @@ TEST_P(SeveralWriters, refuse_changes_that_must_see_a_workers_lock) {
     add_unique_keys(database());
     Publisher<std::string> publisher(client, jobs().unique_key("unique_key"), "q");
     const auto push = [&](OnConflict policy) {
-        return error_of([&] { publisher.push_unique("key", "job", {policy}); });
+        return error_of(
+            [&] { publisher.push("job", {.unique_key = "key", .on_conflict = policy}); });
     };
     EXPECT_FALSE(push(OnConflict::keep));
     EXPECT_TRUE(refuses(push(OnConflict::follow), "policy follow"));
     EXPECT_EQ(bool(push(OnConflict::replace)), !lease());
 
-    const Id id = publisher.push("other");
+    const Id id = publisher.push("other").id;
     const auto error = error_of([&] { Admin(client, jobs().unique_key("unique_key")).cancel(id); });
     EXPECT_TRUE(lease() ? !error : refuses(error, "Galera"));
     EXPECT_EQ(count(), lease() ? 1 : 2);
@@ -214,7 +215,7 @@ TEST_P(SeveralWriters, stop_the_unsafe_claims_of_a_worker_that_reconnects) {
     }
     EXPECT_TRUE(eventually_stopped_claims("Galera")) << recorder->troubles();
     worker.stop();
-    EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
+    EXPECT_EQ(recorder->count(Event::Type::started), 0U);
     EXPECT_EQ(count("attempt = 1"), 5);
 }
 

@@ -27,12 +27,12 @@ protected:
 
     [[nodiscard]] std::string insert_one() const { return "INSERT INTO ledger VALUES ($1, $2)"; }
     void note(Tx& tx, const Delivery& delivery, std::string_view text) const {
-        tx.run(insert_one(), std::get<std::int64_t>(delivery.id()), text);
+        tx.run(insert_one(), delivery.id().integer(), text);
     }
     [[nodiscard]] long long noted() { return session().number("SELECT count(*) FROM ledger"); }
 
     template <class Handler>
-    void run_one(Handler handler, Outcome::Kind settled) {
+    void run_one(Handler handler, Outcome::Type settled) {
         auto broker = this->broker();
         broker.subscribe(jobs(), "q", std::move(handler)).poll_interval(often);
         broker.start();
@@ -51,7 +51,7 @@ TEST_P(Transactions, an_ack_commits_what_the_handler_wrote) {
             const auto other = database().connect();
             EXPECT_EQ(other->number("SELECT count(*) FROM ledger"), 0); // not committed yet
         },
-        Outcome::Kind::ack);
+        Outcome::Type::ack);
     EXPECT_EQ(session().one("SELECT note FROM ledger WHERE job = 1"), "it's done");
     EXPECT_EQ(count(), 0);
     EXPECT_EQ(recorder->troubles(), "");
@@ -65,7 +65,7 @@ TEST_P(Transactions, other_outcomes_roll_back) {
             jobs(), "q",
             [this](const std::string&, const Delivery& delivery, Tx& tx) -> Outcome {
                 note(tx, delivery, "undone");
-                switch (std::get<std::int64_t>(delivery.id())) {
+                switch (delivery.id().integer()) {
                 case 1: return drop();
                 case 2: return retry_after(1h);
                 case 3: return delivery.attempt() < 2 ? retry() : drop();
@@ -75,8 +75,8 @@ TEST_P(Transactions, other_outcomes_roll_back) {
         .backoff(1h, 1h)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::drop, 2)) << recorder->troubles();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::retry_after, 2)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(count(), 2);
     EXPECT_EQ(noted(), 0);
@@ -96,7 +96,7 @@ TEST_P(Transactions, exception_rolls_back_even_if_the_policy_acks) {
         .on_failure([](const std::exception&, const Delivery&) { return ack(); })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::drop)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(count(), 0);
     EXPECT_EQ(noted(), 0);
@@ -104,7 +104,7 @@ TEST_P(Transactions, exception_rolls_back_even_if_the_policy_acks) {
 
 TEST_P(Transactions, a_handler_that_writes_nothing_is_like_any_other) {
     add({.id = 1});
-    run_one([](const std::string&, Tx&) {}, Outcome::Kind::ack);
+    run_one([](const std::string&, Tx&) {}, Outcome::Type::ack);
     EXPECT_EQ(count(), 0);
     EXPECT_EQ(recorder->troubles(), "");
 }
@@ -130,7 +130,7 @@ TEST_P(TransactionsOfKeptRows, an_ack_that_changes_nothing_commits_nothing) {
         .backoff(1h, 1h)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::error)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(noted(), 0);
     EXPECT_EQ(count(), 1);
@@ -143,7 +143,7 @@ TEST_P(Transactions, a_handler_may_change_its_own_row) {
             tx.run("UPDATE jobs SET headers = '{\"done\": 1}' WHERE id = 1");
             note(tx, delivery, "done");
         },
-        Outcome::Kind::ack);
+        Outcome::Type::ack);
     EXPECT_EQ(noted(), 1);
     EXPECT_EQ(count(), 0);
     EXPECT_EQ(recorder->troubles(), "");
@@ -171,7 +171,7 @@ TEST_P(Transactions, values_go_in_and_come_out_by_type) {
             EXPECT_EQ(changed.affected(), 1);
             EXPECT_TRUE(changed.empty());
         },
-        Outcome::Kind::ack);
+        Outcome::Type::ack);
     EXPECT_EQ(recorder->troubles(), "");
 }
 
@@ -190,9 +190,9 @@ TEST_P(Transactions, failed_statement_aborts_the_transaction) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::error)) << recorder->troubles();
     broker.stop();
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 0U);
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 0U);
     EXPECT_EQ(noted(), 0);
     EXPECT_EQ(count(), 1);
 }
@@ -235,7 +235,7 @@ TEST_P(Transactions, a_transaction_kept_past_its_handler_takes_no_effect) {
         .backoff(1h, 1h)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::retry_after)) << recorder->troubles();
     const auto refused = error_of([&] { kept->run("SELECT 1"); });
     ASSERT_TRUE(refused);
     EXPECT_EQ(refused->code(), ErrorCode::transaction_escaped);
@@ -262,7 +262,7 @@ TEST_P(DeadlockedTransactions, a_deadlock_costs_no_attempt) {
         .subscribe(
             jobs(), "q",
             [&](const std::string&, const Delivery& delivery, Tx& tx) {
-                const auto mine = std::get<std::int64_t>(delivery.id());
+                const auto mine = delivery.id().integer();
                 const auto update =
                     of("UPDATE ledger SET note = note || $1 WHERE job = $2", "",
                        "UPDATE ledger SET note = CONCAT(note, ?) WHERE job = ?");
@@ -304,7 +304,7 @@ TEST_P(TransactionsOnServers, a_statement_that_takes_too_long_costs_an_attempt) 
         .backoff(1h, 1h)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::retry_after)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(ran, 1);
     EXPECT_EQ(count("attempt = 2"), 1);
@@ -382,7 +382,7 @@ TEST_P(LeasesAtInnodbLevels, commit_after_a_renewal_but_not_after_a_takeover) {
         ASSERT_TRUE(eventually([&] { return !recorder->errors(ErrorCode::lease_lost).empty(); }))
             << recorder->troubles();
         EXPECT_EQ(session().one("SELECT sum(job) FROM ledger"), "1");
-        EXPECT_EQ(recorder->count(Event::Kind::started), 2U);
+        EXPECT_EQ(recorder->count(Event::Type::started), 2U);
     }
 }
 
@@ -392,7 +392,7 @@ TEST_P(LeasesAtInnodbLevels, serializable_read_of_the_own_row_outlasts_the_lease
     const auto handler = [&](const std::string&, const Delivery& delivery, Tx& tx) {
         tx.run("SELECT payload FROM jobs WHERE id = 1");
         note(tx, delivery, "done");
-        EXPECT_FALSE(eventually(1300ms, [&] { return recorder->count(Event::Kind::started) > 1; }));
+        EXPECT_FALSE(eventually(1300ms, [&] { return recorder->count(Event::Type::started) > 1; }));
     };
     std::array brokers{broker(), broker()};
     for (auto& each : brokers) {
@@ -401,7 +401,7 @@ TEST_P(LeasesAtInnodbLevels, serializable_read_of_the_own_row_outlasts_the_lease
             .poll_interval(often);
         each.start();
     }
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     EXPECT_EQ(noted(), 1);
 }
 
@@ -430,7 +430,7 @@ TEST_P(TransactionsAtLevels, conflicts_rerun_without_spending_attempts) {
     ASSERT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(session().number("SELECT job FROM ledger"), rows);
-    EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::error), 0U) << recorder->troubles();
 }
 
 TEST_P(TransactionsAtLevels, a_handler_may_change_its_own_row) {
@@ -440,7 +440,7 @@ TEST_P(TransactionsAtLevels, a_handler_may_change_its_own_row) {
         .subscribe(
             jobs().isolation(Isolation::serializable), "q",
             [this](const std::string&, const Delivery& delivery, Tx& tx) {
-                const auto id = std::get<std::int64_t>(delivery.id());
+                const auto id = delivery.id().integer();
                 tx.run("UPDATE jobs SET headers = '[]' WHERE id = $1", id);
                 if (id == 2 && delivery.attempt() == 1) return retry();
                 note(tx, delivery, "done");
@@ -448,11 +448,11 @@ TEST_P(TransactionsAtLevels, a_handler_may_change_its_own_row) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(noted(), 2);
     EXPECT_EQ(count(), 0);
-    EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::error), 0U) << recorder->troubles();
 }
 
 using TransactionsOnSqlite = Transactions;
@@ -508,7 +508,7 @@ TEST_P(TransactionsOnSqlite, stop_cancels_handlers_waiting_for_another_broker) {
     broker.stop();
     EXPECT_FALSE(done);
     gate.open();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     holder.stop();
     EXPECT_EQ(noted(), 1);
     EXPECT_EQ(count(), 1);
@@ -528,7 +528,7 @@ TEST_P(TransactionsOnSqlite, push_outside_the_transaction_fails_instead_of_hangi
         return;
     });
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::error)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(noted(), 0);
 }
@@ -551,7 +551,7 @@ TEST_P(TransactionsOnSqlite, other_writers_wait_up_to_the_statement_timeout) {
     ASSERT_TRUE(refused);
     EXPECT_EQ(refused->code(), ErrorCode::publish);
     EXPECT_EQ(refused->cause(), ErrorCause::lock_not_available);
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     next.push("behind");
     broker.stop();
     EXPECT_EQ(noted(), 1);
@@ -576,7 +576,7 @@ TEST_P(TransactionsOnPostgres, use_default_planner_settings) {
                 for (const char* setting : {"enable_hashjoin", "enable_seqscan", "enable_sort"}) {
                     const std::string show = std::string("SHOW ") + setting;
                     std::string now;
-                    if (std::get<std::int64_t>(delivery.id()) == 1) {
+                    if (delivery.id().integer() == 1) {
                         now = tx.run(show)[0].get<std::string>(0);
                     } else {
                         auto* const native = native::postgres(tx);

@@ -7,6 +7,7 @@
 #include "support/matrix.hpp"
 
 #include <rowq/admin.hpp>
+#include <rowq/json.hpp>
 #include <rowq/receiver.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/workflow.hpp>
@@ -226,21 +227,21 @@ private:
         if (trial.expected.keeps_result()) with.keep_result = 1h;
         if (shape == Shape::member) with.job_group = trial.name;
         if (shape == Shape::dependent)
-            with.after = {trial.other = publisher("idle").push("", {.keep_result = 1h})};
+            with.after = {trial.other = publisher("idle").push("", {.keep_result = 1h}).id};
         if (shape == Shape::deferred) {
-            trial.other = publisher("q").push_unique(trial.name, "").id;
+            trial.other = publisher("q").push("", {.unique_key = trial.name}).id;
             update(trial.other, "locked_until = " + instant_from_now(database(), 3'600));
         }
-        trial.id = trial.expected.has_key()
-                       ? publisher("q")
-                             .push_unique(
-                                 trial.name, "", {.on_conflict = OnConflict::follow, .push = with})
-                             .id
-                       : publisher("q").push("", with);
+        if (trial.expected.has_key()) {
+            with.unique_key = trial.name;
+            with.on_conflict = OnConflict::follow;
+        }
+        trial.id = publisher("q").push("", with).id;
         if (with.expires) trial.deadline = session().one("SELECT max(due_us) FROM rowq_wakeups");
-        if (shape == Shape::parent) trial.other = publisher("idle").push("", {.after = {trial.id}});
+        if (shape == Shape::parent)
+            trial.other = publisher("idle").push("", {.after = {trial.id}}).id;
         if (shape != Shape::member) return;
-        trial.other = publisher("idle").push("", {.after_job_group = trial.name});
+        trial.other = publisher("idle").push("", {.after_job_group = trial.name}).id;
         client_->close_job_group(trial.name);
     }
 
@@ -292,13 +293,13 @@ private:
         case Event::redrive: return void(admin_->redrive(own));
         case Event::replace:
         case Event::replace_member: {
-            UniqueOptions how{.on_conflict = OnConflict::replace};
-            if (event == Event::replace_member) how.push.job_group = trial.name;
-            return void(publisher("q").push_unique(trial.name, "", how));
+            PushOptions how{.unique_key = trial.name, .on_conflict = OnConflict::replace};
+            if (event == Event::replace_member) how.job_group = trial.name;
+            return void(publisher("q").push("", how));
         }
         case Event::absorb:
-            return void(
-                publisher("q").push_unique(trial.name, "", {.on_conflict = OnConflict::follow}));
+            return void(publisher("q").push(
+                "", {.unique_key = trial.name, .on_conflict = OnConflict::follow}));
         case Event::prune:
             for (const auto state : lifecycle::unclaimed_states_for(event))
                 admin_->purge(0s, {.state = state, .ids = {trial.id}});

@@ -40,12 +40,12 @@ TEST_P(RejectedClaims, are_reported_once_and_do_not_block_other_jobs) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 47)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 47)) << recorder->troubles();
     add({.id = 51});
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 48)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 48)) << recorder->troubles();
     EXPECT_EQ(refused(), (std::set<std::string>{"1", "2", "20"}));
     session().run(of("DROP TRIGGER refuse ON jobs", "DROP TRIGGER refuse", "DROP TRIGGER refuse"));
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 51)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 51)) << recorder->troubles();
     EXPECT_EQ(count(), 0);
 }
 
@@ -56,10 +56,10 @@ TEST_P(RejectedClaims, do_not_block_other_jobs_even_in_large_numbers) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 10)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 10)) << recorder->troubles();
     for (const int id : {311, 312}) {
         add({.id = id});
-        ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, static_cast<std::size_t>(id - 300)));
+        ASSERT_TRUE(eventually_settled(Outcome::Type::ack, static_cast<std::size_t>(id - 300)));
     }
     EXPECT_EQ(count(), 300);
 }
@@ -72,7 +72,7 @@ TEST_P(RejectedClaims, do_not_block_batches) {
         .batch(4)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 8)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 8)) << recorder->troubles();
     EXPECT_EQ(refused(), (std::set<std::string>{"1", "5"}));
 }
 
@@ -84,8 +84,8 @@ TEST_P(RejectedClaims, do_not_block_other_partition_keys) {
         .workers(4)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 9)) << recorder->troubles();
-    ASSERT_TRUE(eventually_reported(Event::Kind::error));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 9)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::error));
     EXPECT_EQ(refused(), std::set<std::string>{"1"});
 }
 
@@ -99,7 +99,7 @@ TEST_P(RejectedClaims, do_not_block_a_table_with_nullable_sort_columns) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 8)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 8)) << recorder->troubles();
     EXPECT_EQ(refused(), (std::set<std::string>{"1", "5"}));
 }
 
@@ -118,13 +118,13 @@ TEST_P(RejectedFifoClaims, do_not_block_other_fifo_groups) {
     broker.subscribe(jobs({.fifo = true}), all_queues, [](const std::string&) {})
         .poll_interval(std::chrono::hours(1));
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 30)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 30)) << recorder->troubles();
     EXPECT_EQ(count("id % 20 BETWEEN 1 AND 10"), 30);
     EXPECT_EQ(recorder->errors(ErrorCode::database).size(), 10U) << recorder->troubles();
     session().run(of("DROP TRIGGER refuse ON jobs", "DROP TRIGGER refuse", "DROP TRIGGER refuse"));
     EXPECT_TRUE(eventually([&] {
         broker.wake("jobs", "");
-        return recorder->settled(Outcome::Kind::ack) == 60;
+        return recorder->settled(Outcome::Type::ack) == 60;
     })) << recorder->troubles();
 }
 
@@ -174,7 +174,7 @@ TEST_P(SkippedAdvisoryUpdates, do_not_block_other_jobs) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 9)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 9)) << recorder->troubles();
     EXPECT_EQ(session().one("SELECT id FROM jobs"), "1");
 }
 

@@ -3,6 +3,7 @@
 
 #include "model/table/description.hpp"
 #include "support/matrix.hpp"
+#include "support/native_handles.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>
@@ -23,6 +24,14 @@ namespace rowq::test { namespace {
 
 using detail::FifoOrder;
 using namespace std::chrono_literals;
+
+// Makes a job of each pair of a key and a payload.
+std::vector<NewJob<std::string>> keyed_jobs(
+    const std::vector<std::pair<std::string, std::string>>& pairs) {
+    std::vector<NewJob<std::string>> jobs;
+    for (const auto& [key, payload] : pairs) jobs.push_back({payload, {.unique_key = key}});
+    return jobs;
+}
 
 class UniqueJobs : public QueueTest {
 protected:
@@ -64,15 +73,13 @@ protected:
     }
 
     PushResult push(const std::string& payload, OnConflict policy = OnConflict::keep) {
-        return publisher->push_unique("key", payload, {policy});
+        return publisher->push(payload, {.unique_key = "key", .on_conflict = policy});
     }
     PushResult push_on(Session& own, const std::string& payload, OnConflict policy) {
         const auto send = [&](auto* handle) {
-            return publisher->push_unique(handle, "key", payload, {policy});
+            return publisher->push(handle, payload, {.unique_key = "key", .on_conflict = policy});
         };
-        if (postgres()) return send(static_cast<PGconn*>(own.handle()));
-        if (sqlite()) return send(static_cast<sqlite3*>(own.handle()));
-        return send(static_cast<MYSQL*>(own.handle()));
+        return with_native_handle(GetParam().server, own, send);
     }
     // Takes the snapshot too.
     void begin(Session& own, const std::string& level) const {
@@ -118,7 +125,8 @@ protected:
     void expect_one_job(const std::vector<PushResult>& results) {
         EXPECT_EQ(count(), 1);
         EXPECT_EQ(std::ranges::count(results, inserted, &PushResult::outcome), 1);
-        EXPECT_EQ(std::ranges::count(results, results[0].id, &PushResult::id), std::ssize(results));
+        EXPECT_EQ(
+            std::ranges::count(results, results.at(0).id, &PushResult::id), std::ssize(results));
     }
     void race_in_transactions(std::size_t sessions) {
         std::vector<std::unique_ptr<Session>> own;
@@ -159,7 +167,7 @@ TEST_P(UniqueJobs, policies_apply_to_a_waiting_job) {
     EXPECT_EQ(second.outcome, replaced);
     EXPECT_EQ(push("e"), (PushResult{second.id, duplicate}));
     EXPECT_EQ(payloads(), Texts{"d"});
-    EXPECT_EQ(recorder->count(Event::Kind::unique_push), 5U);
+    EXPECT_EQ(recorder->count(Event::Type::unique_push), 5U);
 }
 
 TEST_P(UniqueJobs, one_deferred_job_waits_for_a_running_job) {
@@ -200,9 +208,9 @@ TEST_P(UniqueJobs, one_deferred_job_waits_for_a_running_job) {
     EXPECT_EQ(reason.blocking_job, first.id);
 
     publisher->push("later"); // the free worker would have taken the deferred job first
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     gate.open();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 3));
     worker.stop();
     EXPECT_EQ(log, (Texts{"start a", "start later", "end later", "end a", "start e", "end e"}));
     EXPECT_EQ(push("f").outcome, inserted);
@@ -218,14 +226,17 @@ TEST_P(UniqueJobs, a_handler_pushes_its_own_key_in_its_transaction) {
     const auto handler = [&](const std::string& payload, Tx& tx) {
         seen.push_back(payload);
         if (payload != "a") return;
-        outcomes.push_back(own.push_unique(tx, "key", "b").outcome);
-        outcomes.push_back(own.push_unique(tx, "key", "c", {OnConflict::replace}).outcome);
-        outcomes.push_back(own.push_unique(tx, "key", "d", {OnConflict::replace}).outcome);
-        outcomes.push_back(own.push_unique(tx, "key", "e", {OnConflict::follow}).outcome);
+        outcomes.push_back(own.push(tx, "b", {.unique_key = "key"}).outcome);
+        outcomes.push_back(
+            own.push(tx, "c", {.unique_key = "key", .on_conflict = OnConflict::replace}).outcome);
+        outcomes.push_back(
+            own.push(tx, "d", {.unique_key = "key", .on_conflict = OnConflict::replace}).outcome);
+        outcomes.push_back(
+            own.push(tx, "e", {.unique_key = "key", .on_conflict = OnConflict::follow}).outcome);
     };
     worker.subscribe(jobs(), "q", handler).poll_interval(often);
     worker.start();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
     worker.stop();
     EXPECT_EQ(outcomes, (std::vector{duplicate, deferred, replaced, duplicate}));
     EXPECT_EQ(seen, (Texts{"a", "d"}));
@@ -238,14 +249,14 @@ TEST_P(UniqueJobs, an_open_transaction_neither_blocks_nor_replaces_a_running_job
     Broker worker = broker();
     worker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); });
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     begin(*own, "SERIALIZABLE");
     EXPECT_EQ(push_on(*own, "b", OnConflict::keep).outcome, duplicate);
     EXPECT_EQ(push_on(*own, "c", OnConflict::follow).outcome, deferred);
     gate.open();
-    EXPECT_TRUE(sqlite() || eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(sqlite() || eventually_settled(Outcome::Type::ack));
     own->run("ROLLBACK");
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(count(), 0);
 }
 
@@ -283,11 +294,11 @@ TEST_P(UniqueJobs, replace_during_a_run_removes_the_job_once_it_has_failed) {
         return payload == "bad" ? retry_after(1h) : ack();
     });
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     const auto corrected = push("corrected", OnConflict::replace);
     EXPECT_EQ(push("again"), (PushResult{corrected.id, duplicate}));
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(count(), 0);
     EXPECT_EQ(recorder->troubles(), "");
 }
@@ -305,9 +316,9 @@ TEST_P(UniqueJobs, a_bulk_push_keeps_its_order_while_a_job_of_its_keys_runs) {
     Broker worker = broker();
     worker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); });
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
-    const std::vector<UniqueJob<std::string>> batch{{"key", "b"}, {"other", "c"}};
-    publisher->push_many_unique(batch, {OnConflict::follow});
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
+    const auto batch = keyed_jobs({{"key", "b"}, {"other", "c"}});
+    publisher->push_many(batch, {.on_conflict = OnConflict::follow});
     EXPECT_EQ(payloads(), (Texts{"a", "b", "c"}));
     gate.open();
 }
@@ -329,13 +340,13 @@ TEST_P(UniqueJobs, a_job_that_is_being_cancelled_makes_no_push_a_duplicate) {
         return payload == "a" ? retry() : ack();
     });
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     EXPECT_EQ(Admin(*pushing, jobs()).cancel(first.id, 0ms), CancelResult::requested);
     const auto second = push("b");
     EXPECT_EQ(second.outcome, deferred);
     EXPECT_EQ(push("c"), (PushResult{second.id, duplicate}));
     gate.open();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     worker.stop();
     EXPECT_EQ(seen, (Texts{"a", "b"}));
 }
@@ -375,7 +386,7 @@ TEST_P(UniqueJobs, every_final_outcome_frees_the_key_of_a_row_that_stays) {
 TEST_P(UniqueJobs, a_redriven_job_waits_for_the_job_that_has_taken_its_key) {
     const Admin admin(*pushing, jobs());
     admin.cancel(push("a").id);
-    EXPECT_EQ(publisher->push_unique("key", "b", {.push = {.priority = 5}}).outcome, inserted);
+    EXPECT_EQ(publisher->push("b", {.unique_key = "key", .priority = 5}).outcome, inserted);
     EXPECT_EQ(admin.redrive({.ids = {1}}), 1);
     EXPECT_EQ(drain(jobs()), (Texts{"b", "a"}));
 }
@@ -390,9 +401,12 @@ TEST_P(UniqueJobsInOrder, an_urgent_deferred_job_does_not_block_the_retry_that_i
             const auto table = by_key ? jobs({.partition_key = true})
                                       : jobs().order(detail::queue_ordering(order));
             const auto send = [&](const std::string& payload, int priority) {
-                const PushOptions values{.priority = priority, .columns = {{"account", "x"}}};
-                return publisher->push_unique("key", payload, {OnConflict::follow, {}, values})
-                    .outcome;
+                const PushOptions values{
+                    .unique_key = "key",
+                    .on_conflict = OnConflict::follow,
+                    .priority = priority,
+                    .columns = {{"account", "x"}}};
+                return publisher->push(payload, values).outcome;
             };
             send("a", 5);
             Texts seen;
@@ -430,11 +444,11 @@ TEST_P(UniqueJobsInOrder, a_cancelled_job_keeps_its_place_in_a_strict_key) {
     require_account(database());
     const auto table = jobs({.partition_key = true});
     Publisher<std::string> keyed(*pushing, table, "q");
-    const UniqueOptions tenant{.push = {.partition_key = "ada"}};
-    const auto first = keyed.push_unique("key", "a", tenant);
+    const PushOptions tenant{.unique_key = "key", .partition_key = "ada"};
+    const auto first = keyed.push("a", tenant);
     const Admin admin(*pushing, table);
     admin.cancel(first.id);
-    EXPECT_EQ(keyed.push_unique("key", "b", tenant).outcome, deferred);
+    EXPECT_EQ(keyed.push("b", tenant).outcome, deferred);
     admin.redrive({.ids = {first.id}});
     std::string seen;
     Broker worker = broker();
@@ -498,49 +512,50 @@ TEST_P(UniqueKeysOnServers, an_old_snapshot_does_not_mistake_a_finished_job) {
 
 TEST_P(UniqueKeys, are_exact_and_scoped_to_the_queue) {
     for (const char* key : {"a", "A", "a ", "ä", "'\\"})
-        EXPECT_EQ(publisher->push_unique(key, "x").outcome, inserted) << key;
-    EXPECT_EQ(publisher->push_unique("ä", "x").outcome, duplicate);
+        EXPECT_EQ(publisher->push("x", {.unique_key = key}).outcome, inserted) << key;
+    EXPECT_EQ(publisher->push("x", {.unique_key = "ä"}).outcome, duplicate);
     Publisher<std::string> other(*pushing, jobs(), "other");
-    EXPECT_EQ(other.push_unique("a", "x").outcome, inserted);
-    EXPECT_EQ(other.push_unique(std::string(255, 'k'), "x").outcome, inserted);
+    EXPECT_EQ(other.push("x", {.unique_key = "a"}).outcome, inserted);
+    EXPECT_EQ(other.push("x", {.unique_key = std::string(255, 'k')}).outcome, inserted);
 }
 
 TEST_P(UniqueKeys, a_bulk_push_keeps_its_order_and_merges_repeated_keys) {
-    const std::vector<UniqueJob<std::string>> batch{{"z", "1"}, {"a", "2"}, {"z", "3"}, {"m", "4"}};
-    const auto old = publisher->push_unique("m", "0");
-    auto results = publisher->push_many_unique(batch);
-    EXPECT_EQ(results[2], (PushResult{results[0].id, duplicate}));
-    EXPECT_EQ(results[3], (PushResult{old.id, duplicate}));
+    const auto batch = keyed_jobs({{"z", "1"}, {"a", "2"}, {"z", "3"}, {"m", "4"}});
+    const auto old = publisher->push("0", {.unique_key = "m"});
+    auto results = publisher->push_many(batch);
+    EXPECT_EQ(results.at(2), (PushResult{results.at(0).id, duplicate}));
+    EXPECT_EQ(results.at(3), (PushResult{old.id, duplicate}));
     EXPECT_EQ(payloads(), (Texts{"0", "1", "2"}));
-    results = publisher->push_many_unique(batch, {OnConflict::replace});
-    EXPECT_EQ(results[0], (PushResult{results[2].id, duplicate}));
-    EXPECT_EQ(results[2].outcome, replaced);
+    results = publisher->push_many(batch, {.on_conflict = OnConflict::replace});
+    EXPECT_EQ(results.at(0), (PushResult{results.at(2).id, duplicate}));
+    EXPECT_EQ(results.at(2).outcome, replaced);
     EXPECT_EQ(payloads(), (Texts{"2", "3", "4"}));
 }
 
 TEST_P(UniqueKeys, bulk_pushes_in_opposite_orders_both_succeed) {
     concurrently(2, [&](std::size_t thread) {
-        std::vector<UniqueJob<std::string>> batch;
-        for (int i = 0; i < 210; ++i) batch.push_back({std::to_string(i), "x"});
+        std::vector<NewJob<std::string>> batch;
+        for (int i = 0; i < 210; ++i) batch.push_back({"x", {.unique_key = std::to_string(i)}});
         if (thread == 1) std::ranges::reverse(batch);
-        publisher->push_many_unique(batch);
+        publisher->push_many(batch);
     });
     EXPECT_EQ(count(), 210);
 }
 
 TEST_P(UniqueKeys, a_window_outlasts_its_job) {
-    const auto first = publisher->push_unique("key", "a", {.window = 24h});
+    const auto first = publisher->push("a", {.unique_key = "key", .unique_window = 24h});
     session().run("DELETE FROM jobs");
     EXPECT_EQ(
-        publisher->push_unique("key", "b", {.window = 1h}), (PushResult{first.id, duplicate}));
+        publisher->push("b", {.unique_key = "key", .unique_window = 1h}),
+        (PushResult{first.id, duplicate}));
     session().run("UPDATE rowq_unique_windows SET end_us = 1");
-    EXPECT_EQ(publisher->push_unique("key", "c", {.window = 1h}).outcome, inserted);
+    EXPECT_EQ(publisher->push("c", {.unique_key = "key", .unique_window = 1h}).outcome, inserted);
 }
 
 TEST_P(UniqueKeys, a_job_that_reuses_the_id_has_no_key) {
     const auto first = push("a");
     session().run("DELETE FROM jobs");
-    add({.id = std::get<std::int64_t>(first.id), .payload = "unrelated"});
+    add({.id = first.id.integer(), .payload = "unrelated"});
     EXPECT_EQ(push("b", OnConflict::replace).outcome, inserted);
     EXPECT_EQ(payloads(), (Texts{"unrelated", "b"}));
 }
@@ -562,20 +577,21 @@ TEST_P(UniqueKeys, a_dead_letter_frees_the_key_and_redriven_jobs_take_turns) {
 }
 
 TEST_P(UniqueKeys, only_windows_leave_rows_and_workers_delete_them_in_one_go) {
-    std::vector<UniqueJob<std::string>> batch;
-    for (int i = 0; i < 5'000; ++i) batch.push_back({std::to_string(i), "x"});
-    publisher->push_many_unique(batch);
+    std::vector<NewJob<std::string>> batch;
+    for (int i = 0; i < 5'000; ++i) batch.push_back({"x", {.unique_key = std::to_string(i)}});
+    publisher->push_many(batch);
     EXPECT_EQ(keys(), 0);
     session().run("DELETE FROM jobs");
-    publisher->push_many_unique(batch, {.window = 1us});
-    publisher->push_unique("open", "x", {.window = 24h});
+    publisher->push_many(batch, {.unique_window = 1us});
+    publisher->push("x", {.unique_key = "open", .unique_window = 24h});
     session().run("DELETE FROM jobs");
     EXPECT_EQ(keys(), 5'001);
     Broker worker = broker();
     worker.subscribe(jobs(), "q", [](const std::string&) {});
     worker.start();
     ASSERT_TRUE(eventually([&] { return keys() == 1; })) << recorder->troubles();
-    EXPECT_EQ(publisher->push_unique("open", "x", {.window = 24h}).outcome, duplicate);
+    EXPECT_EQ(
+        publisher->push("x", {.unique_key = "open", .unique_window = 24h}).outcome, duplicate);
 }
 
 TEST_P(UniqueKeys, any_number_of_jobs_can_be_deferred) {
@@ -611,8 +627,13 @@ TEST_P(UniqueKeys, what_cannot_work_is_refused) {
     const auto code = [](const auto& act) { return error_of(act).value().code(); };
     const auto invalid = ErrorCode::invalid_config;
     for (const auto& key : Texts{"", "\xff", std::string(256, 'k')})
-        EXPECT_EQ(code([&] { publisher->push_unique(key, "x"); }), invalid);
-    EXPECT_EQ(code([&] { publisher->push_unique("k", "x", {OnConflict::replace, 1s}); }), invalid);
+        EXPECT_EQ(code([&] { publisher->push("x", {.unique_key = key}); }), invalid);
+    EXPECT_EQ(
+        code([&] {
+            publisher->push(
+                "x", {.unique_key = "k", .on_conflict = OnConflict::replace, .unique_window = 1s});
+        }),
+        invalid);
     Broker worker = broker();
     worker.subscribe(QueueTest::jobs(), "q", [](const std::string&) {});
     EXPECT_NE(
@@ -630,7 +651,7 @@ TEST_P(UniqueKeys, what_cannot_work_is_refused) {
 TEST_P(UniqueKeys, a_description_that_hides_a_state_is_refused) {
     const auto refusal = [&](const Table<void>& described) {
         Publisher<std::string> other(*pushing, described, "q");
-        const auto error = error_of([&] { other.push_unique("key", "x"); });
+        const auto error = error_of([&] { other.push("x", {.unique_key = "key"}); });
         return error && error->code() == ErrorCode::invalid_config ? error->text() : "";
     };
     const auto unleased = describe(ClaimStrategy::row_lock).unique_key("unique_key");
@@ -672,9 +693,11 @@ TEST_P(UniqueKeys, work_with_binary_ids_and_without_a_queue_column) {
                             .payload("payload")
                             .unique_key("k");
     Publisher<std::string> outbox(*pushing, events);
-    const auto first = outbox.push_unique("key", "[1]");
-    EXPECT_EQ(outbox.push_unique("key", "[2]"), (PushResult{first.id, duplicate}));
-    EXPECT_EQ(outbox.push_unique("key", "[3]", {OnConflict::replace}).outcome, replaced);
+    const auto first = outbox.push("[1]", {.unique_key = "key"});
+    EXPECT_EQ(outbox.push("[2]", {.unique_key = "key"}), (PushResult{first.id, duplicate}));
+    EXPECT_EQ(
+        outbox.push("[3]", {.unique_key = "key", .on_conflict = OnConflict::replace}).outcome,
+        replaced);
     EXPECT_EQ(session().column("SELECT payload FROM events"), Texts{"[3]"});
 }
 
@@ -718,9 +741,10 @@ TEST_P(UniqueKeysOnPostgres, pushes_do_not_scan_the_backlog_with_statistics_of_a
     session().run("VACUUM ANALYZE jobs");
     for (int i = 0; i < 100; ++i) {
         const auto n = std::to_string(i);
-        publisher->push_unique(n, "x");
-        publisher->push_many_unique(
-            {{n + "a", "x"}, {n + "b", "x"}, {n, "x"}}, {OnConflict::follow});
+        publisher->push("x", {.unique_key = n});
+        publisher->push_many(
+            keyed_jobs({{n + "a", "x"}, {n + "b", "x"}, {n, "x"}}),
+            {.on_conflict = OnConflict::follow});
     }
     pushing.reset(); // a session reports its statistics when it ends
     const auto total = [&](const std::string& counter) {
@@ -741,7 +765,7 @@ TEST_P(UniqueKeysOnPostgres, a_lost_race_does_not_abort_a_serializable_handler) 
     worker.subscribe(
         jobs({.isolation = Isolation::serializable}), "source", [&](const std::string&, Tx& tx) {
             tx.run("SELECT 1");
-            result = publisher->push_unique(tx, "key", "b");
+            result = publisher->push(tx, "b", {.unique_key = "key"});
             tx.run("SELECT 2");
         });
     worker.start();
@@ -750,10 +774,10 @@ TEST_P(UniqueKeysOnPostgres, a_lost_race_does_not_abort_a_serializable_handler) 
                                 "current_database() AND wait_event = 'transactionid'") == 1;
     }));
     rival->run("COMMIT");
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     worker.stop();
     EXPECT_EQ(result, (PushResult{winner.id, duplicate}));
-    EXPECT_EQ(recorder->count(Event::Kind::failed), 0U) << recorder->troubles();
+    EXPECT_EQ(recorder->count(Event::Type::failed), 0U) << recorder->troubles();
 }
 
 }} // namespace rowq::test

@@ -61,19 +61,19 @@ TEST_P(DefaultOrder, a_limit_of_four_per_tenant_runs_four_jobs_at_a_time) {
         .workers(8)
         .poll_interval(often);
     worker.start();
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Type::started, 4)) << recorder->troubles();
     publisher.push("y", {.partition_key = "small"});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 1));
-    EXPECT_EQ(recorder->count(Event::Kind::started), 5U);
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 1));
+    EXPECT_EQ(recorder->count(Event::Type::started), 5U);
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 10));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 10));
 }
 
 TEST_P(TableVersions, a_new_table_has_both_keys) {
     auto owner = broker();
     Publisher<std::string> publisher(owner, create_standard_table(owner), "q");
     for (const char* payload : {"a", "b"})
-        publisher.push_unique("k", payload, {.push = {.partition_key = "ada"}});
+        publisher.push(payload, {.unique_key = "k", .partition_key = "ada"});
     unregister_table(owner, "rowq_jobs");
     EXPECT_EQ(drain(), "a");
 }
@@ -91,13 +91,13 @@ TEST_P(TableVersions, an_old_table_works_unaltered_until_init_upgrades_it) {
     EXPECT_NE(refusal(standard_table(), true).find("rowq init"), std::string::npos);
 
     publisher.push("b");
-    init_standard_table(owner, {.key_index = true});
+    create_standard_table(owner, {.key_index = true, .upgrade = true});
     for (const char* payload : {"c", "d"})
-        publisher.push_unique("k", payload, {.push = {.partition_key = "ada"}});
+        publisher.push(payload, {.unique_key = "k", .partition_key = "ada"});
     EXPECT_EQ(drain(old_description), "bc");
     EXPECT_EQ(refusal(standard_table()), "");
     EXPECT_EQ(refusal(standard_table(), true), "");
-    EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "index"));
+    EXPECT_FALSE(recorder->has_said(Event::Type::warning, "index"));
 }
 
 class LiveUpgrade : public TableVersions {
@@ -108,8 +108,10 @@ protected:
         const auto writer = database().connect();
         const std::string insert = "INSERT INTO rowq_jobs (payload) VALUES ('x')";
         writer->run("BEGIN; " + insert);
-        upgrade = std::async(
-            std::launch::async, [&] { init_standard_table(owner, {.key_index = true}, 1min); });
+        upgrade = std::async(std::launch::async, [&] {
+            create_standard_table(
+                owner, {.key_index = true, .upgrade = true, .lock_timeout = 1min});
+        });
         ASSERT_TRUE(eventually([&] {
             return session().number(
                        "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"
@@ -138,7 +140,7 @@ TEST_P(LiveUpgrade, builds_a_large_index_concurrently_and_completes_an_interrupt
     expect_writers_to_pass(owner, "CREATE INDEX CONCURRENTLY");
     session().run(
         "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'rowq_jobs_unique_key'::regclass");
-    init_standard_table(owner);
+    create_standard_table(owner, {.upgrade = true});
     EXPECT_EQ(session().number("SELECT count(*) FROM pg_index WHERE NOT indisvalid"), 0);
 }
 

@@ -16,7 +16,7 @@ protected:
     void start_idle(Broker& broker, const rowq::Table<void>& table, std::size_t workers = 1) {
         broker.subscribe(table, "q", [](const std::string&) {}).workers(workers).poll_interval(1h);
         broker.start();
-        ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+        ASSERT_TRUE(eventually_reported(Event::Type::idle));
     }
 };
 
@@ -28,7 +28,7 @@ TEST_P(WakeUps, a_push_in_the_process_starts_its_row) {
     Publisher<std::string> publisher(broker, jobs(), "q");
     for (std::size_t i = 1; i <= 20; ++i) {
         static_cast<void>(publisher.push("x"));
-        ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, i)) << i << recorder->troubles();
+        ASSERT_TRUE(eventually_settled(Outcome::Type::ack, i)) << i << recorder->troubles();
     }
 }
 
@@ -39,12 +39,12 @@ TEST_P(WakeUps, a_push_starts_as_many_workers_as_it_has_rows_for) {
         .workers(4)
         .poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
     Publisher<std::string> publisher(broker, jobs(), "q");
     static_cast<void>(publisher.push_many(std::vector<std::string>(6, "x")));
-    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Type::started, 4)) << recorder->troubles();
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 6)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 6)) << recorder->troubles();
 }
 
 TEST_P(WakeUps, claims_on_an_empty_queue_do_not_grow_with_workers) {
@@ -58,7 +58,7 @@ TEST_P(WakeUps, claims_on_an_empty_queue_do_not_grow_with_workers) {
         broker.start();
         std::size_t before = 0;
         for (int i = 0; i < 10; ++i) {
-            const auto waiting = [&] { return recorded->count(Event::Kind::idle); };
+            const auto waiting = [&] { return recorded->count(Event::Type::idle); };
             EXPECT_TRUE(eventually([&] { return waiting() > before; }));
             before = waiting();
             broker.wake("jobs", "q");
@@ -74,10 +74,10 @@ TEST_P(WakeUps, manual_wake_finds_jobs_inserted_by_sql) {
     start_idle(broker, jobs());
     add({.id = 1});
     broker.wake("jobs", "q");
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 1)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 1)) << recorder->troubles();
     add({.id = 2});
     broker.wake("jobs");
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
 }
 
 TEST_P(WakeUps, a_push_while_every_worker_is_busy_is_not_forgotten) {
@@ -85,13 +85,13 @@ TEST_P(WakeUps, a_push_while_every_worker_is_busy_is_not_forgotten) {
     Gate gate;
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
     Publisher<std::string> publisher(broker, jobs(), "q");
     static_cast<void>(publisher.push("1"));
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     static_cast<void>(publisher.push("2"));
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
 }
 
 TEST_P(WakeUps, retry_needs_no_wake_up) {
@@ -101,9 +101,9 @@ TEST_P(WakeUps, retry_needs_no_wake_up) {
         .workers(2)
         .poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
     static_cast<void>(Publisher<std::string>(broker, jobs(), "q").push("x"));
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 1)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 1)) << recorder->troubles();
     EXPECT_EQ(runs, 5);
 }
 
@@ -111,9 +111,9 @@ TEST_P(WakeUps, polling_finds_jobs_without_a_notification) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(50ms);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Type::idle));
     add({.id = 1});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
 }
 
 using WakeUpsOfKeys = WakeUps;
@@ -131,9 +131,9 @@ TEST_P(WakeUpsOfKeys, a_row_whose_key_becomes_free_starts) {
         .workers(2)
         .poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
 }
 
 using FewConnections = QueueTest;
@@ -150,7 +150,7 @@ TEST_P(FewConnections, freed_connection_wakes_a_waiting_subscription) {
     for (const char* group : {"q", "other"})
         broker.subscribe(jobs(), group, [](const std::string&) {}).workers(4).poll_interval(1h);
     broker.start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, static_cast<std::size_t>(2 * rows)))
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, static_cast<std::size_t>(2 * rows)))
         << count() << " rows are left " << recorder->troubles();
 }
 
@@ -183,7 +183,7 @@ TEST_P(WakeUpsAtTheStart, respect_the_worker_limit) {
         });
         broker.start();
     }
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, rows));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, rows));
     EXPECT_FALSE(side_by_side);
 }
 
@@ -205,9 +205,9 @@ TEST_P(WakeUpsByLease, released_prefetched_jobs_need_no_wake_up) {
         .workers(1)
         .poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::released)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Type::released)) << recorder->troubles();
     gate.open();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 40)) << recorder->troubles();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 40)) << recorder->troubles();
 }
 
 }} // namespace rowq::test

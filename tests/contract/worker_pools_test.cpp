@@ -73,7 +73,7 @@ TEST_P(WorkerPools, use_all_workers_but_no_more_and_drain_every_queue) {
     worker.run();
     EXPECT_EQ(peak, 3);
     EXPECT_EQ(count(), 0);
-    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 45U) << recorder->troubles();
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 45U) << recorder->troubles();
 }
 
 TEST_P(WorkerPools, leave_the_jobs_of_a_waiting_queue_to_other_processes) {
@@ -90,8 +90,8 @@ TEST_P(WorkerPools, leave_the_jobs_of_a_waiting_queue_to_other_processes) {
     auto other = broker();
     other.subscribe(jobs(), "low", [](const std::string&) {}).poll_interval(often).drain();
     other.run();
-    EXPECT_EQ(recorder->count(Event::Kind::released), 0U);
-    for (const auto& event : recorder->all(Event::Kind::started)) EXPECT_EQ(event.attempt, 1);
+    EXPECT_EQ(recorder->count(Event::Type::released), 0U);
+    for (const auto& event : recorder->all(Event::Type::started)) EXPECT_EQ(event.attempt, 1);
     EXPECT_EQ(started, 1);
     proceed.open();
 }
@@ -118,7 +118,7 @@ TEST_P(WorkerPoolRules, a_paused_failing_or_capped_queue_does_not_starve_the_oth
     for (const long long id : {5, 6, 7}) add({.id = id, .queue = "capped"});
     ASSERT_TRUE(eventually([&] { return started > 0; }));
     for (const long long id : {11, 12, 13}) add({.id = id, .queue = "low"});
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 3));
     EXPECT_EQ(started, 1);
     proceed.open();
 }
@@ -167,7 +167,7 @@ TEST_P(WorkerPoolRules, are_not_live_only_if_every_worker_is_stuck) {
     auto worker = broker();
     for (const char* queue : {"a", "b"}) serve(worker, queue).workers(pool).timeout(1ms, 0ms);
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::stuck));
+    ASSERT_TRUE(eventually_reported(Event::Type::stuck));
     EXPECT_TRUE(worker.health().live);
     add({.id = 2, .queue = "b"});
     EXPECT_TRUE(eventually([&] { return !worker.health().live; }));

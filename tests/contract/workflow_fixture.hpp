@@ -3,10 +3,15 @@
 
 #include "support/matrix.hpp"
 
+#include <rowq/admin.hpp>
+#include <rowq/config.hpp>
+#include <rowq/control.hpp>
 #include <rowq/failure.hpp>
+#include <rowq/json.hpp>
 #include <rowq/receiver.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/testing.hpp>
+#include <rowq/workflow.hpp>
 
 #include <fmt/format.h>
 
@@ -44,12 +49,12 @@ protected:
 
     Id push(Text payload, PushOptions with = {}) {
         if (!with.keep_result) with.keep_result = 1h;
-        return publisher->push(payload, with);
+        return publisher->push(payload, with).id;
     }
     std::vector<Id> push_numbers(int jobs, const PushOptions& with = {.keep_result = 1h}) {
         std::vector<std::string> payloads;
         for (int i = 0; i < jobs; ++i) payloads.push_back(std::to_string(i));
-        return publisher->push_many(payloads, with);
+        return publisher->push_many(payloads, with).ids;
     }
     // Makes a handler of a function that returns the job's result. Leaves a handler as it is.
     template <class F>
@@ -104,10 +109,10 @@ protected:
     // A slow machine gets more time for as long as jobs keep starting.
     [[nodiscard]] std::vector<JobResult> results_of(const std::vector<Id>& ids) {
         for (;;) {
-            const auto started = recorder->count(Event::Kind::started);
+            const auto started = recorder->count(Event::Type::started);
             auto results = client->results(ids, soon);
             if (std::ranges::count(results, pending, &JobResult::state) == 0 ||
-                recorder->count(Event::Kind::started) == started)
+                recorder->count(Event::Type::started) == started)
                 return results;
         }
     }

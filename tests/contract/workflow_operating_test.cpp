@@ -27,7 +27,7 @@ protected:
     }
     Id push(const std::string& payload, PushOptions how = {}, const char* queue = "q") {
         how.keep_result = 1h;
-        return publisher(queue).push(payload, how);
+        return publisher(queue).push(payload, how).id;
     }
 
     // The payload says what the job does.
@@ -122,8 +122,11 @@ TEST_P(WorkflowOperating, no_action_runs_a_waiting_job_early) {
 TEST_P(WorkflowOperating, cancelling_a_group_ends_its_running_and_queued_members) {
     create();
     const std::int64_t size = lease() ? 1'100 : 20; // more than one batch
-    const auto members = publisher().push_many(
-        std::vector<std::string>(static_cast<std::size_t>(size), "hang"), {.job_group = "g"});
+    const auto members = publisher()
+                             .push_many(
+                                 std::vector<std::string>(static_cast<std::size_t>(size), "hang"),
+                                 {.job_group = "g"})
+                             .ids;
     const Id success = push("s", {.after_job_group = "g"});
     const Id completion = push("c", {.after_job_group = "g", .run_anyway = true});
     start_workers();
@@ -170,7 +173,7 @@ TEST_P(WorkflowDiagnosis, shows_workflows_and_finds_the_waits_that_nothing_ends)
     for (const auto& step : steps)
         text += fmt::format("{} {};", step.name, step.value.value_or(step.state));
     EXPECT_EQ(text, "first one;early timed_out;go pending;");
-    EXPECT_FALSE(admin().workflow(publisher().push("plain", {.delay = 1h})));
+    EXPECT_FALSE(admin().workflow(publisher().push("plain", {.delay = 1h}).id));
 
     // Reading notices what has happened behind the promises, and writes nothing.
     session().run("DELETE FROM rowq_jobs WHERE id = 5; DELETE FROM rowq_waits WHERE job_id = '2'");

@@ -10,6 +10,9 @@
 #include "storage/sql/workflow/wakeups.hpp"
 #include "support/step_session.hpp"
 
+#include <rowq/internal/step_call.hpp>
+#include <rowq/internal/table_setup.hpp>
+
 #include <future>
 #include <list>
 
@@ -332,7 +335,7 @@ TEST_P(WorkflowSafeguards, the_retries_of_a_step_use_no_attempt_that_is_counted_
         .max_attempts(2)
         .backoff(1ms, 1ms);
     workers->start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
 }
 
 TEST_P(WorkflowSafeguards, a_stale_worker_cannot_commit_on_the_connection_of_the_application) {
@@ -445,7 +448,7 @@ TEST_P(WorkflowSafeguards, ids_that_may_return_allow_no_steps_or_deadlines) {
             ErrorCode::not_found, "no job group", [&] { Workflow(job).wait_for_job_group("g"); });
     });
     workers->start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
     if (!sqlite()) return;
     session().run(
         "CREATE TABLE reused (id INTEGER PRIMARY KEY, queue text, headers text, payload text)");
@@ -533,7 +536,7 @@ TEST_P(WorkflowSafeguards, a_job_without_a_due_time_cannot_wait) {
             ErrorCode::invalid_config, "can wait only", [&] { Workflow(job).sleep("s", 0s); });
     });
     workers->start();
-    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
 }
 
 TEST_P(WorkflowSafeguards, a_batch_has_neither_steps_nor_waits) {
@@ -675,7 +678,7 @@ TEST_P(WorkflowSafeguards, a_dependent_does_not_start_if_its_waits_cannot_be_rea
     session().run("DROP TABLE rowq_waits; UPDATE jobs SET retry_after = created_at WHERE id = 2");
     EXPECT_TRUE(eventually([&] {
         EXPECT_TRUE(receiver.receive(1, often).empty());
-        return recorder->count(Event::Kind::error) > 0;
+        return recorder->count(Event::Type::error) > 0;
     }));
 }
 
@@ -823,7 +826,7 @@ TEST_P(WorkflowRowSecurity, a_forbidden_dead_letter_table_is_not_taken_for_an_em
 }
 
 TEST_P(WorkflowLocks, retention_does_not_miss_a_dead_letter_that_moves_back) {
-    client->send_signal(publisher->push("x"), "s");
+    client->send_signal(publisher->push("x").id, "s");
     create_standard_table(*console, {.name = "letters"});
     session().run("INSERT INTO rowq_dead_letters VALUES ('jobs', 'letters', 1)");
     const auto transfer = [&](Text from, Text to) {

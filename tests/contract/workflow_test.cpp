@@ -25,7 +25,7 @@ TEST_P(Workflows, a_result_commits_with_the_ack_and_tells_every_other_end) {
         tx.run("INSERT INTO ledger VALUES ($1)", job);
         return job == "drop" ? drop() : delivery.attempt() == 1 ? retry() : ack();
     });
-    const auto plain = publisher->push("plain");
+    const auto plain = publisher->push("plain").id;
     EXPECT_EQ(value_of(push("ack")), fmt::format("{}\xff{}", '\0', 2));
     EXPECT_EQ(value_of(push("drop")), "dropped: its handler has dropped it");
     EXPECT_TRUE(value_of(push("huge")).starts_with("dead: the job's result has 1048577 bytes"));
@@ -56,11 +56,11 @@ TEST_P(Workflows, a_thousand_diamonds_each_join_once) {
     for (const auto& top : push_numbers(scaled(1'000))) {
         for (const auto* side : {"l", "r"}) sides.push_back({side, {.after = {top}}});
     }
-    const auto ids = publisher->push_many(sides, {.keep_result = 1h});
+    const auto ids = publisher->push_many(sides, {.keep_result = 1h}).ids;
     for (std::size_t i = 0; i < ids.size(); i += 2)
         joins.push_back({"j", {.after = {ids[i + 1], ids[i]}}});
     work_on_graphs(8);
-    const auto results = results_of(publisher->push_many(joins, {.keep_result = 1h}));
+    const auto results = results_of(publisher->push_many(joins, {.keep_result = 1h}).ids);
     for (std::size_t i = 0; i < results.size(); ++i)
         ASSERT_EQ(results[i].value, fmt::format("j(r({0}))(l({0}))", i));
     EXPECT_EQ(runs, 4 * scaled(1'000));
@@ -144,7 +144,7 @@ TEST_P(Workflows, a_callback_follows_the_close_and_the_last_run_of_every_member)
 }
 
 TEST_P(WorkflowsOnLeases, a_failed_member_stops_only_the_callback_for_success) {
-    const auto members = publisher->push_many({"ok", "bad"}, {.job_group = "g"});
+    const auto members = publisher->push_many({"ok", "bad"}, {.job_group = "g"}).ids;
     const auto success = push("s", {.after_job_group = "g"}),
                completion = push("c", {.after_job_group = "g", .run_anyway = true});
     client->open_job_group("empty");
@@ -190,12 +190,12 @@ TEST_P(WorkflowsOnLeases, a_group_that_was_cancelled_has_no_member_revived) {
 }
 
 TEST_P(WorkflowsOnLeases, a_group_loses_a_replaced_member_and_refuses_a_foreign_duplicate) {
-    publisher->push_unique("plain", "x");
+    publisher->push("x", {.unique_key = "plain"});
     expect_error(ErrorCode::invalid_config, "not a member", [&] {
-        return publisher->push_unique("plain", "x", {.push = {.job_group = "g"}});
+        return publisher->push("x", {.unique_key = "plain", .job_group = "g"});
     });
     for (const auto policy : {OnConflict::keep, OnConflict::keep, OnConflict::replace})
-        publisher->push_unique("k", "x", {.on_conflict = policy, .push = {.job_group = "g"}});
+        publisher->push("x", {.unique_key = "k", .on_conflict = policy, .job_group = "g"});
     EXPECT_EQ(client->job_group_results("g").size(), 1U);
 }
 
@@ -208,7 +208,7 @@ TEST_P(WorkflowsOnLeases, a_job_that_cannot_be_woken_holds_up_no_other) {
     work_on_graphs();
     EXPECT_EQ(value_of(children[2]), "2(p)");
     EXPECT_TRUE(
-        eventually([&] { return recorder->has_said(Event::Kind::warning, "cannot wake"); }));
+        eventually([&] { return recorder->has_said(Event::Type::warning, "cannot wake"); }));
 }
 
 TEST_P(WorkflowsOnLeases, a_dead_letter_stays_dead_when_its_new_queue_is_consumed) {
@@ -221,12 +221,12 @@ TEST_P(WorkflowsOnLeases, a_dead_letter_stays_dead_when_its_new_queue_is_consume
     workers->start();
     EXPECT_EQ(client->result(child, soon).state, dead);
     gate.open();
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(client->result(parent).state, dead);
 }
 
 TEST_P(WorkflowsOnLeases, a_refused_push_stores_nothing) {
-    const auto plain = publisher->push("plain");
+    const auto plain = publisher->push("plain").id;
     const auto refuses = [&](ErrorCode code, Text words, const PushOptions& with) {
         expect_error(code, words, [&] { return push("x", with); });
     };
@@ -253,10 +253,10 @@ TEST_P(WorkflowsOnLeases, a_refused_push_stores_nothing) {
 }
 
 TEST_P(WorkflowsOnLeases, a_unique_job_can_be_a_parent_and_a_dependent) {
-    const auto parent = publisher->push_unique("p", "p", {.push = {.keep_result = 1h}}).id;
-    const UniqueOptions after{.push = {.keep_result = 1h, .after = {parent}}};
-    const auto child = publisher->push_unique("c", "c", after).id;
-    EXPECT_EQ(publisher->push_unique("c", "again", after).id, child);
+    const auto parent = publisher->push("p", {.unique_key = "p", .keep_result = 1h}).id;
+    const PushOptions after{.unique_key = "c", .keep_result = 1h, .after = {parent}};
+    const auto child = publisher->push("c", after).id;
+    EXPECT_EQ(publisher->push("again", after).id, child);
     work_on_graphs();
     EXPECT_EQ(value_of(child), "c(p)");
 }
@@ -283,7 +283,7 @@ TEST_P(Workflows, a_hundred_parents_await_their_children_with_one_worker_and_one
             if (job.starts_with('c')) return ++runs, job;
             const Workflow flow(delivery);
             const auto child = flow.step("push", [&](Tx& tx) {
-                return publisher->push(tx, "c" + job, {.keep_result = 0s});
+                return publisher->push(tx, "c" + job, {.keep_result = 0s}).id;
             });
             return flow.wait_for_jobs({child}).at(0).get();
         },
@@ -336,7 +336,7 @@ TEST_P(Workflows, a_new_release_resumes_with_the_same_steps_and_timeouts) {
 }
 
 TEST_P(Workflows, a_sleep_suspends_its_job_even_if_the_handler_catches_everything) {
-    const auto ids = publisher->push_many({"returns", "throws", "goes on"});
+    const auto ids = publisher->push_many({"returns", "throws", "goes on"}).ids;
     work([&](Text job, const Delivery& delivery, Tx& tx) {
         const Workflow flow(delivery);
         try {
@@ -449,7 +449,7 @@ TEST_P(WorkflowsOnLeases, retention_removes_everything_but_only_when_nothing_nee
         if (job != "slow") return delivery.set_result(job);
         const Workflow flow(delivery);
         const auto child = flow.step(
-            "push", [&](Tx& tx) { return publisher->push(tx, "c", {.keep_result = 0s}); });
+            "push", [&](Tx& tx) { return publisher->push(tx, "c", {.keep_result = 0s}).id; });
         flow.sleep("a month", 30 * 24h);
         for (const auto& parent : flow.parents()) seen += parent.get();
         delivery.set_result(seen += flow.wait_for_jobs({child}).at(0).get());
@@ -502,9 +502,10 @@ TEST_P(WorkflowsOnLeases, a_job_in_a_dead_letter_table_keeps_its_steps_whoever_p
 
 TEST_P(Workflows, a_follow_is_not_dropped_for_a_job_that_may_skip_its_work) {
     const auto follow = [&](Text key) {
-        return publisher->push_unique(key, "", {.on_conflict = OnConflict::follow}).outcome;
+        return publisher->push("", {.unique_key = key, .on_conflict = OnConflict::follow}).outcome;
     };
-    for (const auto* key : {"sleeps", "is woken", "snoozes"}) publisher->push_unique(key, key);
+    for (const auto* key : {"sleeps", "is woken", "snoozes"})
+        publisher->push(key, {.unique_key = key});
     work([](Text job, const Delivery& delivery) {
         const Workflow flow(delivery);
         flow.step("read", [] {});
@@ -512,33 +513,34 @@ TEST_P(Workflows, a_follow_is_not_dropped_for_a_job_that_may_skip_its_work) {
         if (job == "is woken") flow.wait_for_event("go");
         return snooze(1h);
     });
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::snooze, 3));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::snooze, 3));
     workers.reset();
     client->send_event("go");
     for (const auto* key : {"sleeps", "is woken", "snoozes"}) {
         EXPECT_EQ(follow(key), PushOutcome::deferred) << key;
         EXPECT_EQ(follow(key), PushOutcome::duplicate) << key;
     }
-    publisher->push_unique("crashed", "last attempt");
-    publisher->push_unique("backs off", "last attempt", {.push = {.delay = 1h}});
+    publisher->push("last attempt", {.unique_key = "crashed"});
+    publisher->push("last attempt", {.unique_key = "backs off", .delay = 1h});
     session().run("UPDATE jobs SET attempt = 26 WHERE payload = 'last attempt'");
     EXPECT_EQ(follow("crashed"), row_lock() ? PushOutcome::duplicate : PushOutcome::deferred);
     EXPECT_EQ(follow("backs off"), PushOutcome::duplicate);
-    publisher->push_unique("may expire", "", {.push = {.expires = 1h}});
+    publisher->push("", {.unique_key = "may expire", .expires = 1h});
     EXPECT_EQ(follow("may expire"), PushOutcome::deferred);
     const auto parent =
-        publisher->push_unique("pair", "", {.push = {.keep_result = 1h, .expires = 1h}}).id;
-    publisher->push_unique(
-        "pair", "", {.on_conflict = OnConflict::follow, .push = {.after = {parent}}});
+        publisher->push("", {.unique_key = "pair", .keep_result = 1h, .expires = 1h}).id;
+    publisher->push(
+        "", {.unique_key = "pair", .on_conflict = OnConflict::follow, .after = {parent}});
     EXPECT_EQ(follow("pair"), PushOutcome::duplicate) << "it would overtake the deferred job";
 }
 
 TEST_P(WorkflowsOnLeases, a_member_that_is_replaced_after_a_failed_run_leaves_its_group) {
-    const UniqueOptions member{.on_conflict = OnConflict::replace, .push = {.job_group = "g"}};
-    publisher->push_unique("k", "old", member);
+    const PushOptions member{
+        .unique_key = "k", .on_conflict = OnConflict::replace, .job_group = "g"};
+    publisher->push("old", member);
     work([&](Text job) { return job == "old" && gate.wait() ? retry_after(1h) : ack(); });
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
-    publisher->push_unique("k", "new", member);
+    ASSERT_TRUE(eventually_reported(Event::Type::started));
+    publisher->push("new", member);
     client->close_job_group("g");
     gate.open();
     EXPECT_TRUE(client->job_group("g", soon).succeeded());
@@ -553,7 +555,7 @@ TEST_P(WorkflowsOnLeases, a_job_does_not_inherit_the_result_of_one_that_had_its_
         of("TRUNCATE jobs RESTART IDENTITY", "DELETE FROM jobs; DELETE FROM sqlite_sequence",
            "TRUNCATE jobs"));
     for (const Id& id : {Id(1), Id(2)}) {
-        ASSERT_EQ(publisher->push("new"), id);
+        ASSERT_EQ(publisher->push("new").id, id);
         expect_error(ErrorCode::not_found, "no result", [&] { return client->result(id); });
         EXPECT_FALSE(admin().workflow(id));
     }
@@ -580,7 +582,7 @@ TEST_P(WorkflowsOnLeases, reading_never_writes) {
 }
 
 TEST_P(WorkflowsOnLeases, a_member_succeeds_although_its_result_is_too_large) {
-    const auto member = publisher->push("m", {.job_group = "g"}),
+    const auto member = publisher->push("m", {.job_group = "g"}).id,
                asked = push("a", {.job_group = "g"});
     work([](Text) { return std::string(max_value_bytes + 1, 'x'); });
     EXPECT_EQ(client->result(asked, soon).state, dead);
@@ -602,15 +604,15 @@ ROWQ_CASES(Expiry, cross_section());
 
 TEST_P(Expiry, is_checked_before_the_start_and_lifted_by_a_redrive) {
     const auto id =
-        publisher->push_unique("k", "late", {.push = {.keep_result = 1h, .expires = 1h}}).id;
+        publisher->push("late", {.unique_key = "k", .keep_result = 1h, .expires = 1h}).id;
     const auto child = push("c", {.after = {id}});
     pass_deadlines();
     EXPECT_EQ(admin().explain(id).reasons.at(0).code, "past_deadline");
-    EXPECT_EQ(publisher->push_unique("k", "next").outcome, PushOutcome::deferred);
+    EXPECT_EQ(publisher->push("next", {.unique_key = "k"}).outcome, PushOutcome::deferred);
     work_on_graphs();
     EXPECT_EQ(value_of(child), "dead: its parent job 1 is expired");
-    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
-    EXPECT_TRUE(eventually_reported(Event::Kind::expired));
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
+    EXPECT_TRUE(eventually_reported(Event::Type::expired));
     EXPECT_EQ(runs, 1);
     EXPECT_EQ(admin().redrive({.state = JobState::expired}), 1);
     EXPECT_TRUE(eventually([&] { return value_of(child) == "c(late)"; }));
@@ -633,7 +635,7 @@ TEST_P(Expiry, applies_to_a_job_that_a_receiver_has_only_prefetched) {
     Receiver<std::string> receiver(workers.emplace(broker()), table, "q");
     workers->start();
     ASSERT_TRUE(receiver.receive(1, 0s).empty());
-    ASSERT_TRUE(eventually_reported(Event::Kind::claimed));
+    ASSERT_TRUE(eventually_reported(Event::Type::claimed));
     workers.reset();
     pass_deadlines();
     work_on_graphs();
@@ -650,11 +652,13 @@ TEST_P(Expiry, renews_the_wakeup_of_a_distant_deadline_only_while_it_is_needed) 
 }
 
 TEST_P(Expiry, is_lifted_from_a_deferred_job_that_stands_in_for_a_follow) {
-    publisher->push_unique("k", "first", {.push = {.after = {push("parent")}}});
-    const auto deferred = publisher->push_unique(
-        "k", "second",
-        {.on_conflict = OnConflict::follow, .push = {.keep_result = 1h, .expires = 1h}});
-    ASSERT_EQ(publisher->push_unique("k", "", {.on_conflict = OnConflict::follow}).id, deferred.id);
+    publisher->push("first", {.unique_key = "k", .after = {push("parent")}});
+    const auto deferred = publisher->push(
+        "second",
+        {.unique_key = "k", .on_conflict = OnConflict::follow, .keep_result = 1h, .expires = 1h});
+    ASSERT_EQ(
+        publisher->push("", {.unique_key = "k", .on_conflict = OnConflict::follow}).id,
+        deferred.id);
     pass_deadlines();
     work_on_graphs();
     EXPECT_EQ(value_of(deferred.id), "second");
@@ -683,7 +687,7 @@ TEST_P(WorkflowsOnServers, a_parent_may_end_while_its_dependent_is_uncommitted) 
     const auto pusher = push("pusher");
     work([&](Text job, Tx& tx) {
         if (job != "pusher") return Id(job);
-        auto child = publisher->push(tx, "c", {.keep_result = 1h, .after = {parent}});
+        auto child = publisher->push(tx, "c", {.keep_result = 1h, .after = {parent}}).id;
         admin().retry_now({.ids = {parent}});
         EXPECT_EQ(client->result(parent, soon).state, done);
         return child;

@@ -48,9 +48,9 @@ TEST_P(OutagesWithLeases, acks_are_applied_after_reconnecting) {
 class LogLines final : public Observer {
 public:
     void on(const Event& event) noexcept override {
-        if (event.kind == Event::Kind::error) ++errors;
+        if (event.type == Event::Type::error) ++errors;
         if (log_level_of(event) == LogLevel::error) ++logged_errors;
-        if (event.kind == Event::Kind::reconnected) ++recoveries;
+        if (event.type == Event::Type::reconnected) ++recoveries;
     }
     std::atomic<int> errors = 0, logged_errors = 0, recoveries = 0;
 };

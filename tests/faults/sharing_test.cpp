@@ -82,7 +82,8 @@ TEST_P(SharingOfAFile, writers_and_many_threads_never_meet_a_locked_database) {
         for (int t = 0; t < 4; ++t) {
             threads.emplace_back([&] {
                 for (int i = 0; i < rows / 40; ++i)
-                    EXPECT_EQ(publisher.push_many(std::vector<std::string>(10, "x")).size(), 10U);
+                    EXPECT_EQ(
+                        publisher.push_many(std::vector<std::string>(10, "x")).ids.size(), 10U);
             });
         }
     }

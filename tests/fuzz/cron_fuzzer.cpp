@@ -3,7 +3,7 @@
 #include "fuzz.hpp"
 
 #include <rowq/error.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <functional>
 #include <optional>

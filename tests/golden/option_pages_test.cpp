@@ -1,7 +1,7 @@
 // Generates the reference of the options, and their types for Python, from their declarations.
 #include "support/golden_file.hpp"
 
-#include <rowq/options.hpp>
+#include <rowq/internal/options.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -3,7 +3,7 @@
 
 #include "model/scenario.hpp"
 
-#include <rowq/unique.hpp>
+#include <rowq/push_options.hpp>
 #include <rowq/workflow.hpp>
 
 #include <deque>

@@ -175,13 +175,13 @@ private:
             publishers_.try_emplace(job.queue, console_, table_, job.queue).first->second;
         job.pushed.begin = now();
         PushResult result;
-        if (job.unique_key.empty())
-            result.id = publisher.push(payload, options);
-        else
-            result = publisher.push_unique(
-                job.unique_key, payload, {.on_conflict = job.policy, .push = options});
+        if (!job.unique_key.empty()) {
+            options.unique_key = job.unique_key;
+            options.on_conflict = job.policy;
+        }
+        result = publisher.push(payload, options);
         job.pushed.end = now();
-        job.id = std::get<std::int64_t>(result.id);
+        job.id = result.id.integer();
         job.result = result.outcome;
         if (options.job_group) job_groups_.back().insert(job.id);
         if (options.after_job_group) client_.close_job_group(*options.after_job_group);

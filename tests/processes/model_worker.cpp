@@ -5,6 +5,7 @@
 #include "support/job_table.hpp"
 #include "support/scale.hpp"
 
+#include <rowq/json.hpp>
 #include <rowq/receiver.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/workflow.hpp>
@@ -40,13 +41,13 @@ public:
     }
 
     void on(const Event& event) noexcept override {
-        using enum Event::Kind;
+        using enum Event::Type;
         constexpr std::array wanted{settled, released, lost,    cancelled, error,
                                     warning, paused,   resumed, failed,    expired};
-        if (std::ranges::count(wanted, event.kind) == 0) return;
+        if (std::ranges::count(wanted, event.type) == 0) return;
         std::string_view details = event.error != nullptr ? event.error->what() : event.text;
-        if (event.kind == settled) details = rowq::to_string(event.outcome->kind());
-        add(rowq::to_string(event.kind), event.job_id != nullptr ? *event.job_id : Id(0), details);
+        if (event.type == settled) details = rowq::to_string(event.outcome->type());
+        add(rowq::to_string(event.type), event.job_id != nullptr ? *event.job_id : Id(0), details);
     }
 
 private:
@@ -160,7 +161,7 @@ private:
             outcomes.push_back(outcome);
             log_->add(
                 "end", deliveries[i].id(),
-                outcome.delay() >= 1h ? "park" : rowq::to_string(outcome.kind()));
+                outcome.delay() >= 1h ? "park" : rowq::to_string(outcome.type()));
         }
         return outcomes;
     }

@@ -37,8 +37,8 @@ void wait_until(Condition condition) {
 
 struct PrintErrors final : rowq::Observer {
     void on(const rowq::Event& event) noexcept override {
-        using Kind = rowq::Event::Kind;
-        if (event.kind == Kind::error || event.kind == Kind::failed)
+        using Type = rowq::Event::Type;
+        if (event.type == Type::error || event.type == Type::failed)
             std::printf("error: %s\n", std::string(event.text).c_str());
     }
 };
@@ -84,7 +84,7 @@ public:
     void use_everything(const std::string& job) {
         const rowq::WorkflowClient client(broker_, jobs_);
         const auto run = [&](rowq::Publisher<std::string>& queue) {
-            if (client.result(queue.push(job, {.keep_result = 1h}), 1min).state !=
+            if (client.result(queue.push(job, {.keep_result = 1h}).id, 1min).state !=
                 rowq::ResultState::done)
                 std::printf("error: the job \"%s\" is not done\n", job.c_str());
         };

@@ -2,7 +2,9 @@
 // payload is the number of steps. It kills itself at the Nth moment before or after a statement on that connection.
 #include "support/step_session.hpp"
 
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
+#include <rowq/workflow.hpp>
 
 #include <csignal>
 #include <iostream>

@@ -92,12 +92,12 @@ public:
             const std::string row = event.job_id != nullptr ? to_string(*event.job_id) : "-";
             history_.line(what, row, event.attempt, rest);
         };
-        switch (event.kind) {
-        case Event::Kind::opened: std::cout << "opened" << std::endl; break;
-        case Event::Kind::settled: tell("settled", name(event)); break;
-        case Event::Kind::released: tell("released"); break;
-        case Event::Kind::lost: tell("lost"); break;
-        case Event::Kind::error:
+        switch (event.type) {
+        case Event::Type::opened: std::cout << "opened" << std::endl; break;
+        case Event::Type::settled: tell("settled", name(event)); break;
+        case Event::Type::released: tell("released"); break;
+        case Event::Type::lost: tell("lost"); break;
+        case Event::Type::error:
             tell("error", event.error->what());
             if (event.error->outcome_unknown()) tell("unknown");
             break;
@@ -107,7 +107,7 @@ public:
 
 private:
     static std::string_view name(const Event& event) {
-        return rowq::to_string(event.outcome->kind());
+        return rowq::to_string(event.outcome->type());
     }
     HistoryWriter& history_;
 };
@@ -134,10 +134,9 @@ public:
             std::raise(SIGKILL);
         }
         if (sleep_ > 0us) std::this_thread::sleep_for(sleep_);
-        if (long_every_ > 0 && std::get<std::int64_t>(delivery.id()) % long_every_ == 0)
+        if (long_every_ > 0 && delivery.id().integer() % long_every_ == 0)
             std::this_thread::sleep_for(long_);
-        if (mixed_ && std::get<std::int64_t>(delivery.id()) % 20 == 3)
-            std::this_thread::sleep_for(300ms);
+        if (mixed_ && delivery.id().integer() % 20 == 3) std::this_thread::sleep_for(300ms);
         while (!until_.empty() && access(until_.c_str(), F_OK) != 0 &&
                access((until_ + "." + id).c_str(), F_OK) != 0 &&
                !(heed_stop_ && delivery.stop_token().stop_requested()))
@@ -149,7 +148,7 @@ public:
 
 private:
     static Outcome some_outcome(const Delivery& delivery) {
-        switch ((std::get<std::int64_t>(delivery.id()) + 7 * delivery.attempt()) % 40) {
+        switch ((delivery.id().integer() + 7 * delivery.attempt()) % 40) {
         case 0:
         case 1:
         case 2:
@@ -179,7 +178,7 @@ void write_into_ledger(Tx& tx, const Delivery& delivery, bool numbered) {
     tx.run(
         numbered ? "INSERT INTO ledger(job, worker, attempt) VALUES ($1, $2, $3)"
                  : "INSERT INTO ledger(job, worker, attempt) VALUES (?, ?, ?)",
-        std::get<std::int64_t>(delivery.id()), getpid(), delivery.attempt());
+        delivery.id().integer(), getpid(), delivery.attempt());
 }
 
 // Returns nullopt for an empty or unknown name.

@@ -8,7 +8,9 @@
 #include "support/scale.hpp"
 
 #include <rowq/failure.hpp>
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
+#include <rowq/workflow.hpp>
 
 #include <fmt/format.h>
 
@@ -24,7 +26,7 @@ using Words = std::vector<std::string>;
 
 struct Killer final : Observer {
     void on(const Event& event) noexcept override {
-        if (event.kind == Event::Kind::settled && *event.job_id == Id(after_job.load()))
+        if (event.type == Event::Type::settled && *event.job_id == Id(after_job.load()))
             std::raise(SIGKILL);
     }
     std::atomic<std::int64_t> after_job = 0;
@@ -56,9 +58,12 @@ void work(const char* url, ClaimStrategy strategy, const std::string& fatal) {
     const WorkflowClient client(broker, table);
     const auto run_children = [&](const Workflow& flow, const std::string& step, bool as_group) {
         const auto ids = flow.step("push " + step, [&](Tx& tx) {
-            auto pushed = publisher.push_many(
-                tx, {step + "a .", step + "b .s"},
-                {.keep_result = 0s, .job_group = as_group ? std::optional(step) : std::nullopt});
+            auto pushed = publisher
+                              .push_many(
+                                  tx, {step + "a .", step + "b .s"},
+                                  {.keep_result = 0s,
+                                   .job_group = as_group ? std::optional(step) : std::nullopt})
+                              .ids;
             if (as_group) client.close_job_group(tx, step);
             return pushed;
         });
@@ -89,7 +94,7 @@ void work(const char* url, ClaimStrategy strategy, const std::string& fatal) {
             if (letter == 'x') throw JobFailure("as planned", dead_letter());
         }
         record(with_ack, name);
-        if (name == fatal) killer->after_job = std::get<std::int64_t>(delivery.id());
+        if (name == fatal) killer->after_job = delivery.id().integer();
         delivery.set_result(name);
     };
     broker.subscribe(table, "q", handler)

@@ -64,11 +64,11 @@ Claiming::HeldPtr Claiming::next() {
     return claimed.rows.empty() ? nullptr : std::move(claimed.rows.front());
 }
 
-void Claiming::settle(HeldPtr held, Outcome::Kind outcome) {
+void Claiming::settle(HeldPtr held, Outcome::Type outcome) {
     const auto settled = std::make_shared<SettledCallback>();
     claims_->settle({std::move(held), {outcome, clock_.now(), false}, settled}, false);
     settled->get();
-    if (outcome == Outcome::Kind::retry) wake();
+    if (outcome == Outcome::Type::retry) wake();
 }
 
 std::vector<bool> Claiming::settle_all(std::vector<detail::claim::FinishedJob> jobs) {

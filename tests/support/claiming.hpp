@@ -39,7 +39,7 @@ public:
 
     // Blocks until the outcome is committed, and throws if it fails. Calls wake() after a retry, as
     // a subscription does.
-    void settle(HeldPtr held, Outcome::Kind outcome = Outcome::Kind::ack);
+    void settle(HeldPtr held, Outcome::Type outcome = Outcome::Type::ack);
     // Settles the jobs as a batch, and returns for each whether that succeeded.
     std::vector<bool> settle_all(std::vector<detail::claim::FinishedJob> jobs);
     void release(HeldPtr held);

@@ -3,9 +3,9 @@
 
 #include "support/databases.hpp"
 
-#include <rowq/claim_strategy.hpp>
 #include <rowq/observer.hpp>
 #include <rowq/table.hpp>
+#include <rowq/table_options.hpp>
 #include <rowq/value.hpp>
 
 #include <optional>

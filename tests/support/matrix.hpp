@@ -103,10 +103,10 @@ protected:
         return error_of([&] { broker.start(); });
     }
 
-    [[nodiscard]] bool eventually_settled(Outcome::Kind outcome, std::size_t times = 1) const {
+    [[nodiscard]] bool eventually_settled(Outcome::Type outcome, std::size_t times = 1) const {
         return eventually([&] { return recorder->settled(outcome) >= times; });
     }
-    [[nodiscard]] bool eventually_reported(Event::Kind kind, std::size_t times = 1) const {
+    [[nodiscard]] bool eventually_reported(Event::Type kind, std::size_t times = 1) const {
         return eventually([&] { return recorder->count(kind) >= times; });
     }
 

@@ -7,7 +7,12 @@
 #include "support/job_table.hpp"
 #include "support/recorder.hpp"
 
+#include <rowq/admin.hpp>
+#include <rowq/config.hpp>
+#include <rowq/control.hpp>
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
+#include <rowq/workflow.hpp>
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -64,7 +69,7 @@ public:
             seen += parent.succeeds ? " 1" + parent.name : " 0dead";
             node.succeeds &= parent.succeeds || run_anyway;
         }
-        node.id = publisher_.push(fmt::format("{} .{}{}", node.name, program, names), options);
+        node.id = publisher_.push(fmt::format("{} .{}{}", node.name, program, names), options).id;
         if (node.succeeds && !parents.empty()) ++expected_[node.name + " saw" + seen];
         for (std::size_t i = 0; i < program.size() && node.succeeds; ++i) {
             const auto step = fmt::format("{}.{}", node.name, i + 1);

@@ -16,7 +16,7 @@ bool is_of_the_proxy(const Event& event) noexcept {
     static const char* const pooling = std::getenv("ROWQ_POOL_MODE");
     static const bool proxied = std::getenv("ROWQ_TEST_POSTGRES_PROXY") != nullptr &&
                                 (pooling == nullptr || std::string_view(pooling) != "session");
-    return proxied && event.kind == Event::Kind::warning &&
+    return proxied && event.type == Event::Type::warning &&
            event.text.starts_with("notifications do not arrive");
 }
 
@@ -24,12 +24,12 @@ bool is_of_the_proxy(const Event& event) noexcept {
 
 void Recorder::on(const Event& event) noexcept {
     if (is_of_the_proxy(event)) return;
-    if (event.kind == Kind::warning && is_about_id_reuse(event.text)) {
+    if (event.type == Type::warning && is_about_id_reuse(event.text)) {
         warned_of_id_reuse_ = true;
         return;
     }
     RecordedEvent recorded;
-    recorded.kind = event.kind;
+    recorded.type = event.type;
     recorded.subscription = event.subscription;
     recorded.table = event.table;
     if (event.job_id != nullptr) recorded.row = rowq::to_string(*event.job_id);
@@ -47,33 +47,33 @@ std::vector<RecordedEvent> Recorder::all() const {
     return told_;
 }
 
-std::vector<RecordedEvent> Recorder::all(Kind kind) const {
+std::vector<RecordedEvent> Recorder::all(Type type) const {
     const std::lock_guard lock(mutex_);
     std::vector<RecordedEvent> found;
     std::copy_if(
         told_.begin(), told_.end(), std::back_inserter(found),
-        [&](const RecordedEvent& recorded) { return recorded.kind == kind; });
+        [&](const RecordedEvent& recorded) { return recorded.type == type; });
     return found;
 }
 
-std::size_t Recorder::settled(Outcome::Kind outcome) const {
-    const auto settled = all(Kind::settled);
+std::size_t Recorder::settled(Outcome::Type outcome) const {
+    const auto settled = all(Type::settled);
     return static_cast<std::size_t>(
         std::count_if(settled.begin(), settled.end(), [&](const RecordedEvent& recorded) {
-            return recorded.outcome && recorded.outcome->kind() == outcome;
+            return recorded.outcome && recorded.outcome->type() == outcome;
         }));
 }
 
 std::vector<RecordedEvent> Recorder::errors(ErrorCode code) const {
-    auto errors = all(Kind::error);
+    auto errors = all(Type::error);
     std::erase_if(errors, [&](const RecordedEvent& recorded) {
         return !recorded.error || recorded.error->code() != code;
     });
     return errors;
 }
 
-bool Recorder::has_said(Kind kind, std::string_view words) const {
-    const auto recorded = all(kind);
+bool Recorder::has_said(Type type, std::string_view words) const {
+    const auto recorded = all(type);
     return std::any_of(recorded.begin(), recorded.end(), [&](const RecordedEvent& one) {
         return one.text.find(words) != std::string::npos;
     });
@@ -82,9 +82,9 @@ bool Recorder::has_said(Kind kind, std::string_view words) const {
 std::string Recorder::troubles() const {
     std::string text;
     for (const RecordedEvent& recorded : all()) {
-        if (recorded.kind == Kind::error || recorded.kind == Kind::failed ||
-            recorded.kind == Kind::lost || recorded.kind == Kind::undecodable)
-            text.append(to_string(recorded.kind))
+        if (recorded.type == Type::error || recorded.type == Type::failed ||
+            recorded.type == Type::lost || recorded.type == Type::undecodable)
+            text.append(to_string(recorded.type))
                 .append(" ")
                 .append(recorded.row)
                 .append(": ")

@@ -16,7 +16,7 @@ namespace rowq::test {
 
 // An owning copy of an Event.
 struct RecordedEvent {
-    Event::Kind kind = Event::Kind::opened;
+    Event::Type type = Event::Type::opened;
     std::string subscription;
     std::string table;
     std::string row; // the job id as text; empty if there is none
@@ -35,22 +35,22 @@ struct RecordedEvent {
 
 class Recorder final : public Observer {
 public:
-    using Kind = Event::Kind;
+    using Type = Event::Type;
 
     void on(const Event& event) noexcept override;
 
     [[nodiscard]] std::vector<RecordedEvent> all() const;
-    [[nodiscard]] std::vector<RecordedEvent> all(Kind kind) const;
-    [[nodiscard]] std::size_t count(Kind kind) const { return all(kind).size(); }
+    [[nodiscard]] std::vector<RecordedEvent> all(Type type) const;
+    [[nodiscard]] std::size_t count(Type type) const { return all(type).size(); }
 
     // Counts the settlements with this outcome.
-    [[nodiscard]] std::size_t settled(Outcome::Kind outcome) const;
+    [[nodiscard]] std::size_t settled(Outcome::Type outcome) const;
 
     // Errors with this code.
     [[nodiscard]] std::vector<RecordedEvent> errors(ErrorCode code) const;
 
-    // Whether the text of any event of this kind contains `words`.
-    [[nodiscard]] bool has_said(Kind kind, std::string_view words) const;
+    // Whether the text of any event of this type contains `words`.
+    [[nodiscard]] bool has_said(Type type, std::string_view words) const;
 
     // Lists errors and failures, one per line, for use in assertion messages.
     [[nodiscard]] std::string troubles() const;

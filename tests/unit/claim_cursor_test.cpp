@@ -13,7 +13,7 @@ Position row(std::int64_t id) { return {std::int64_t{0}, std::string("2020"), Id
 
 // Returns the id after which a claim starts, or 0 for the head of the queue.
 std::int64_t after(const ClaimCursor::Start& start) {
-    return start.after ? std::get<std::int64_t>(start.after->id) : 0;
+    return start.after ? start.after->id.integer() : 0;
 }
 
 // Returns a cursor on a long queue whose latest scan from the head found row `id`.

@@ -1,5 +1,5 @@
 // Tests the summary and the fingerprint of errors, with traces in the forms that runtimes print.
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -27,7 +27,7 @@ struct LeaseTableTest : testing::Test {
     }
     static std::vector<std::int64_t> ids(const std::vector<LeaseTable::Holder>& holder) {
         std::vector<std::int64_t> ids;
-        for (const auto& each : holder) ids.push_back(std::get<std::int64_t>(each.id));
+        for (const auto& each : holder) ids.push_back(each.id.integer());
         std::sort(ids.begin(), ids.end());
         return ids;
     }

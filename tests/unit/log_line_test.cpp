@@ -20,7 +20,7 @@ std::string logged_as(LogFormat format, const Event& event) {
 TEST(LogLines, have_a_time_and_the_fields_of_the_event) {
     const Id id = 7;
     const Event event{
-        .kind = Event::Kind::failed,
+        .type = Event::Type::failed,
         .subscription = "mail",
         .table = "jobs",
         .job_id = &id,
@@ -43,7 +43,7 @@ TEST(LogLines, have_a_time_and_the_fields_of_the_event) {
 TEST(LogLines, contain_no_control_characters_or_invalid_bytes) {
     const Id id = "a\"\n";
     const Event event{
-        .kind = Event::Kind::warning,
+        .type = Event::Type::warning,
         .subscription = "q\r",
         .job_id = &id,
         .text = "\x1b[2J\xc2\x9b\xff\n"};

@@ -206,12 +206,12 @@ public:
         span.run(next);
         for (const auto& job : call.jobs) {
             if (!job.outcome) continue;
-            const auto kind = job.outcome->kind();
+            const auto kind = job.outcome->type();
             if (single)
                 span.set(
                     "messaging.rowq.outcome", job.outcome->waits() ? "waiting" : to_string(kind));
-            if (kind == Outcome::Kind::retry || kind == Outcome::Kind::retry_after ||
-                kind == Outcome::Kind::dead_letter)
+            if (kind == Outcome::Type::retry || kind == Outcome::Type::retry_after ||
+                kind == Outcome::Type::dead_letter)
                 span.fail(to_string(kind), "");
         }
     }

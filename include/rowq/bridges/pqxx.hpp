@@ -2,7 +2,7 @@
 // connection, `flow.step("debit", connection, [](pqxx::work& transaction) { .. })`.
 #pragma once
 
-#include <rowq/detail/session_of.hpp>
+#include <rowq/session.hpp>
 #include <rowq/step.hpp>
 
 #include <pqxx/connection>
@@ -15,7 +15,7 @@
 #include <concepts>
 #include <optional>
 
-/// Lets Publisher::push() take any libpqxx transaction except pqxx::nontransaction.
+/// Converts any libpqxx transaction except pqxx::nontransaction to a Session.
 template <std::derived_from<pqxx::dbtransaction> Transaction>
 struct rowq::detail::SessionOf<Transaction> {
     [[nodiscard]] static NativeSession of(pqxx::dbtransaction& transaction) {

@@ -2,8 +2,8 @@
 // PostgreSQL, MySQL and SQLite backends if their client headers are on the include path.
 #pragma once
 
-#include <rowq/detail/session_of.hpp>
 #include <rowq/error.hpp>
+#include <rowq/session.hpp>
 
 #include <soci/soci.h>
 
@@ -29,7 +29,7 @@ using ::sqlite3_stmt;
 #include <soci/sqlite3/soci-sqlite3.h>
 #endif
 
-/// Lets Publisher::push() take a soci::session. Throws `invalid_config` for unsupported backends.
+/// Converts a soci::session to a Session. Throws `invalid_config` for unsupported backends.
 template <>
 struct rowq::detail::SessionOf<soci::session> {
     [[nodiscard]] static NativeSession of(soci::session& session) {

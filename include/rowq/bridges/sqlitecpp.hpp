@@ -1,11 +1,11 @@
 // Publishing in a SQLiteCpp database's open transaction: `publisher.push(database, job)`.
 #pragma once
 
-#include <rowq/detail/session_of.hpp>
+#include <rowq/session.hpp>
 
 #include <SQLiteCpp/Database.h>
 
-/// Lets Publisher::push() take an SQLite::Database.
+/// Converts an SQLite::Database to a Session.
 template <>
 struct rowq::detail::SessionOf<SQLite::Database> {
     [[nodiscard]] static NativeSession of(const SQLite::Database& database) noexcept {

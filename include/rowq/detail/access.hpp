@@ -28,6 +28,7 @@ struct Access {
     [[nodiscard]] static auto handler_for(const auto& kinds, const auto& table) {
         return kinds.handler_for(table);
     }
+    [[nodiscard]] static auto& target(const auto& session) noexcept { return session.target_; }
     [[nodiscard]] static auto& core(auto& broker) noexcept { return *broker.core_; }
 
     // Returns the internal state of a Delivery or a Tx.

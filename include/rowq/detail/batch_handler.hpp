@@ -129,6 +129,15 @@ template <class F, class Decode>
     return erased;
 }
 
+template <class F>
+using PayloadTypeOf = typename PayloadOf<JobTypeOf<F>>::type;
+
+template <class T>
+[[nodiscard]] Handler for_kind_of(Handler handler) {
+    handler.type = declaration_of<typename PayloadOf<T>::type>();
+    return handler;
+}
+
 // Validates and wraps a single-job or batch handler. `codec` is nullptr if the user passed none.
 template <class C, class TableType, class F>
 [[nodiscard]] Handler make_handler(const TableType& table, F handler, [[maybe_unused]] C codec) {
@@ -138,11 +147,12 @@ template <class C, class TableType, class F>
     if constexpr (takes_batch<F>()) {
         using T = std::remove_const_t<ElementOf<F>>;
         if constexpr (check_batch_handler<Checked, F>())
-            return batch_handler(std::move(handler), make_decoder<T>(table, std::move(codec)));
+            return for_kind_of<T>(
+                batch_handler(std::move(handler), make_decoder<T>(table, std::move(codec))));
     } else if constexpr (check_handler<Checked, F>()) {
-        return single_handler(
+        return for_kind_of<JobTypeOf<F>>(single_handler(
             SharedHandler<F>(std::move(handler)),
-            make_decoder<JobTypeOf<F>>(table, std::move(codec)));
+            make_decoder<JobTypeOf<F>>(table, std::move(codec))));
     }
     return {}; // a static_assert has rejected the handler
 }

@@ -140,7 +140,7 @@ template <class T>
     else if constexpr (std::is_convertible_v<const T&, std::string_view>)
         return std::string(std::string_view(value));
     else if constexpr (std::is_same_v<T, Id>)
-        return std::visit([](const auto& id) { return Value{id}; }, value);
+        return value.to_value();
     else
         return write_column(value);
 }

@@ -2,11 +2,7 @@
 // at compile time and at run time.
 #pragma once
 
-#include <rowq/id_format.hpp>
-#include <rowq/isolation.hpp>
-#include <rowq/ordering.hpp>
-#include <rowq/role.hpp>
-#include <rowq/time_format.hpp>
+#include <rowq/table_options.hpp>
 
 #include <array>
 #include <chrono>
@@ -76,7 +72,8 @@ struct Description {
     std::array<std::optional<StatusCode>, max_pending_values - 1> other_pending{};
     bool largest_priority_first = false;
     bool keeps_locked_at = false;
-    bool has_finished_at = false; // Role::processed_at is declared as finished_at
+    bool has_text_payload = false; // a standard table without StandardTableOptions::binary_payload
+    bool has_finished_at = false;  // Role::processed_at is declared as finished_at
     std::optional<int> max_error_length = {};
     std::array<Column, max_columns> columns{};
     std::size_t count = 0;

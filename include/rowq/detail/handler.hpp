@@ -31,6 +31,7 @@ struct Handler {
         std::vector<Delivery>&, const OnDecodeError&, const OpenTransaction&)>
         call_batch;
 
+    const JobType* type = nullptr;  // of either call's parameter; it then takes only that kind
     std::vector<KindOptions> kinds; // rowq::Kinds sets these instead of either call
 };
 
@@ -102,8 +103,8 @@ inline void check_not_moved(const Tx& tx) {
             "pass the Tx on by reference, or move it back before returning");
 }
 
-template <class F, class JobType>
-[[nodiscard]] std::optional<Outcome> call(F& handler, Delivery& delivery, JobType& job) {
+template <class F, class Job>
+[[nodiscard]] std::optional<Outcome> call(F& handler, Delivery& delivery, Job& job) {
     using Result = typename Signature<F>::result;
     // The decoded job is moved if the handler takes it by value.
     using First = std::tuple_element_t<0, typename Signature<F>::arguments>;
@@ -131,7 +132,7 @@ template <class Result, bool settles_itself>
     static_assert(called, "missing parentheses: return rowq::retry(), not rowq::retry");
     static_assert(
         !called || known || !settled_once,
-        "a handler must return void or a rowq::Outcome, such as rowq::ack() or rowq::retry(); to keep a result, take a const rowq::Delivery& and call delivery.set_result(value)");
+        "a handler must return void or a rowq::Outcome, such as rowq::ack() or rowq::retry(); to keep a result, take a const rowq::Delivery& and call delivery.set_result(value); wrap a coroutine in rowq::on_executor()");
     static_assert(
         !called || settled_once,
         "a handler that takes rowq::Delivery by value must settle it and return void");
@@ -140,12 +141,11 @@ template <class Result, bool settles_itself>
 
 template <class TableType, class First>
 [[nodiscard]] consteval bool check_first() {
-    using JobType = std::remove_cvref_t<First>;
+    using Job = std::remove_cvref_t<First>;
     constexpr bool before_delivery = !is_delivery<First>;
-    constexpr bool readable =
-        std::is_same_v<First, const JobType&> || std::is_same_v<First, JobType>;
+    constexpr bool readable = std::is_same_v<First, const Job&> || std::is_same_v<First, Job>;
     constexpr bool matches_table =
-        !TableType::row_mode || std::is_same_v<JobType, typename TableType::row_type>;
+        !TableType::row_mode || std::is_same_v<Job, typename TableType::row_type>;
     static_assert(
         before_delivery, "a handler must take the decoded job first and the delivery second");
     static_assert(

@@ -6,6 +6,7 @@
 #include <rowq/codec.hpp>
 #include <rowq/detail/access.hpp>
 #include <rowq/detail/columns.hpp>
+#include <rowq/job_type.hpp>
 
 #include <any>
 #include <functional>
@@ -30,6 +31,14 @@ using DefaultCodecOf = DefaultCodec<typename PayloadOf<T>::type>;
 template <class T, class C>
 concept HasCodec =
     !std::is_null_pointer_v<C> || !std::is_base_of_v<MissingCodec, DefaultCodecOf<T>>;
+
+// With an AnyTable, a type without a codec may be a row, so the check has to wait until run time. A type that
+// declares a kind is taken for a payload.
+template <class T, class C>
+void require_codec() {
+    if constexpr (std::is_null_pointer_v<C> && DeclaredJob<typename PayloadOf<T>::type>)
+        static_cast<void>(DefaultCodecOf<T>());
+}
 
 inline constexpr const char* missing_codec =
     "the table is in payload mode, but the job type has no codec: give <rowq/json.hpp> a JSON "
@@ -104,6 +113,7 @@ template <class T, class TableType, class C>
 template <class T, class C>
 [[nodiscard]] std::function<T(Content&)> make_decoder(
     const AnyTable& table, [[maybe_unused]] C codec) {
+    require_codec<T, C>();
     if (table.row_mode())
         return [read = row_mapper<T>(table).read](Content& content) { return read(content.row); };
     if constexpr (HasCodec<T, C>) return payload_decoder<T>(std::move(codec));
@@ -124,6 +134,7 @@ template <class T, class TableType, class C>
 
 template <class T, class C>
 [[nodiscard]] Encoder<T> make_encoder(const AnyTable& table, [[maybe_unused]] C codec) {
+    require_codec<T, C>();
     if (table.row_mode()) return row_mapper<T>(table).write;
     if constexpr (HasCodec<T, C>) return payload_encoder<T>(std::move(codec));
     throw_invalid_table(table.name(), "", missing_codec);

@@ -2,7 +2,7 @@
 #pragma once
 
 #include <rowq/detail/native.hpp>
-#include <rowq/detail/session_of.hpp>
+#include <rowq/session.hpp>
 #include <rowq/tx.hpp>
 
 #include <mysql.h>
@@ -22,7 +22,7 @@ namespace rowq::native {
 
 } // namespace rowq::native
 
-/// Lets Publisher::push() take a MYSQL*.
+/// Converts a MYSQL* to a Session.
 template <>
 struct rowq::detail::SessionOf<MYSQL*> {
     [[nodiscard]] static NativeSession of(MYSQL* session) noexcept {

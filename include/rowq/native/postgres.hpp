@@ -2,7 +2,7 @@
 #pragma once
 
 #include <rowq/detail/native.hpp>
-#include <rowq/detail/session_of.hpp>
+#include <rowq/session.hpp>
 #include <rowq/tx.hpp>
 
 #include <libpq-fe.h>
@@ -23,7 +23,7 @@ namespace rowq::native {
 
 } // namespace rowq::native
 
-/// Lets Publisher::push() take a PGconn*.
+/// Converts a PGconn* to a Session.
 template <>
 struct rowq::detail::SessionOf<PGconn*> {
     [[nodiscard]] static NativeSession of(PGconn* session) noexcept { return {"libpq", session}; }

@@ -3,7 +3,7 @@
 
 #include <rowq/detail/api.hpp>
 #include <rowq/detail/native.hpp>
-#include <rowq/detail/session_of.hpp>
+#include <rowq/session.hpp>
 #include <rowq/tx.hpp>
 
 #include <sqlite3.h>
@@ -34,7 +34,7 @@ ROWQ_API void isolate_sqlite_locks();
 
 } // namespace rowq::native
 
-/// Lets Publisher::push() take a sqlite3*.
+/// Converts a sqlite3* to a Session.
 template <>
 struct rowq::detail::SessionOf<sqlite3*> {
     [[nodiscard]] static NativeSession of(sqlite3* session) noexcept {

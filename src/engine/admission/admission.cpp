@@ -5,7 +5,7 @@
 #include "engine/claim/topology_guard.hpp"
 #include "foundation/base/value_conversions.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

@@ -132,6 +132,7 @@ BrokerCore::BrokerCore(std::string_view url, const BrokerConfig& options)
 
 BrokerCore::~BrokerCore() {
     stop_and_wait();
+    health_source_->detach();
     stopper_.stop();
     // These call into the consumers, so they must stop before the consumers are destroyed.
     timeouts_.clear();
@@ -159,14 +160,15 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
     if (state_ != State::starting)
         reject("the broker has started or stopped: subscribe before start()", ErrorCode::closed);
     if (config.table.has(Role::queue) && config.queue.empty() && !config.table.all_fifo_groups())
-        reject("the table has a queue column: specify which queue to read");
+        reject(
+            "the table has a queue column: specify which queue to read, or declare a JobType for the handler's parameter");
     if (!config.table.has(Role::queue) && !config.queue.empty())
         reject("the table has no queue column: subscribe without a queue name");
     if (!config.row_mode && !config.table.row_json() && !config.table.has(Role::payload))
         reject("the handler takes a payload, but the table's description has no payload column");
     if (queues_.contains({table, config.queue}))
         reject(
-            "this broker already subscribes to the queue: raise workers() instead",
+            "this broker already subscribes to the queue: raise workers() instead, or pass the handlers of several kinds together, as rowq::Kinds{first, second}",
             ErrorCode::already_subscribed);
     if (!monitor_) monitor_ = std::make_unique<claim::DisconnectMonitor>();
     if (!settler_) settler_ = std::make_unique<claim::Settler>(*database_);
@@ -220,7 +222,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
          .queue = config.queue,
          .writes = config.handler.writes,
          .batches = bool(config.handler.call_batch),
-         .routes_kinds = !config.handler.kinds.empty(),
+         .routes_kinds = !config.handler.kinds.empty() || config.handler.type != nullptr,
          .options = *config.options,
          .lease = config.options->lease.value_or(
              config.table.declared_lease().value_or(options_.lease))});
@@ -253,7 +255,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
             [this](const auto& poll) { router_->poller().claim_returned(poll); },
             platform::signal_mask()},
         pools.get_or_create(config.options->worker_pool));
-    consumer->reporter().report({.kind = Event::Kind::opened});
+    consumer->reporter().report({.type = Event::Type::opened});
     for (const auto& warning : opened.warnings) consumer->reporter().warn(warning.text());
     return consumer;
 } catch (const Error& error) {
@@ -303,6 +305,7 @@ void BrokerCore::start() {
     auto opened = open_all(pools);
     if (options_.use_control_tables) component_->store_death_rules();
     open_services(opened);
+    freeze_options();
     consumers_ = std::move(opened);
     router_.emplace(runtime_, *database_, *options_.observer, consumers_, *notifier_);
     started_ = true;
@@ -321,7 +324,7 @@ void BrokerCore::start() {
         state_ = State::stopped;
         router_->stop();
         for (const auto& consumer : consumers_) consumer->stop_scheduling();
-        options_.observer->on({.kind = Event::Kind::stopping});
+        options_.observer->on({.type = Event::Type::stopping});
         for (const auto& consumer : consumers_) consumer->interrupt_handlers();
         throw;
     }
@@ -333,6 +336,20 @@ void BrokerCore::start() {
     for (auto& upkeep : key_upkeep_) upkeep.service().start();
     for (auto* service : component_->services()) service->start();
     if (retention_->has_work()) retention_->service().start();
+    if (must_stop_) stop_in_background();
+}
+
+void BrokerCore::freeze_options() noexcept {
+    for (const auto& config : subscriptions_) config.options->is_final = true;
+}
+
+// Either this call sees that the broker is running, or start() sees the request.
+void BrokerCore::request_stop() noexcept {
+    must_stop_ = true;
+    if (state_ == State::running)
+        stop_in_background();
+    else
+        stop_requested_.set();
 }
 
 void BrokerCore::add_held_connections(std::size_t count) {
@@ -346,7 +363,7 @@ void BrokerCore::warn_about_full_server(const Error& refusal) {
     const auto text = fmt::format(
         "waiting for a free connection: {}; raise that limit, set pool_size, or use fewer processes or a pooler",
         refusal.text());
-    options_.observer->on({.kind = Event::Kind::warning, .text = text});
+    options_.observer->on({.type = Event::Type::warning, .text = text});
 }
 
 // Returns false if a stop was requested first.
@@ -462,16 +479,17 @@ void BrokerCore::stop_and_wait() {
         const std::lock_guard lock(mutex_);
         const bool running = state_ == State::running;
         state_ = running ? State::stopping : State::stopped;
+        if (!running && !started_) freeze_options();
         if (!running) return close_inboxes();
     }
-    request_stop();
+    stop_requested_.set();
     for (auto& agent : agents_) agent.announce_shutdown();
     for (auto& [table, declarer] : declarations_.declarers()) declarer.announce_shutdown();
     retention_->service().request_stop();
     for (auto& upkeep : key_upkeep_) upkeep.service().request_stop();
     for (auto& runner : declarations_.runners()) runner.service().request_stop();
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
-    options_.observer->on({.kind = Event::Kind::stopping});
+    options_.observer->on({.type = Event::Type::stopping});
     const auto deadline = runtime::Deadline::after(std::min(options_.grace, max_grace));
     database_->set_shutdown_deadline(deadline.time() + release_timeout);
     for (const auto& consumer : consumers_) consumer->interrupt_handlers();
@@ -493,7 +511,7 @@ void BrokerCore::stop_and_wait() {
     stop_services();
     close_inboxes();
     state_ = State::stopped;
-    options_.observer->on({.kind = Event::Kind::stopped, .count = released});
+    options_.observer->on({.type = Event::Type::stopped, .count = released});
 }
 
 // Also ends the waits of receivers for a start that will not come.
@@ -522,8 +540,21 @@ std::vector<runtime::Time> BrokerCore::next_scheduled_runs() {
     return times;
 }
 
+Health broker::HealthSource::read() const {
+    const std::lock_guard lock(mutex_);
+    if (core_ == nullptr) return last_;
+    core_->process().check("broker");
+    return core_->health();
+}
+
+void broker::HealthSource::detach() {
+    const std::lock_guard lock(mutex_);
+    last_ = std::exchange(core_, nullptr)->health();
+}
+
 Health BrokerCore::health() const {
     Health health{.state = state_};
+    health.conflicts = database_->conflicts();
     if (const auto* pool = database_->pool())
         health.pool = {pool->size(), pool->in_use(), pool->waiting()};
     auto& problems = health.problems;
@@ -570,7 +601,7 @@ void BrokerCore::stop_if_drained() noexcept {
     };
     if (!all_drained()) return;
     static_cast<void>(claim::failure_of([this] { component_->catch_up(); }));
-    if (all_drained()) request_stop();
+    if (all_drained()) stop_requested_.set();
 }
 
 } // namespace rowq::detail

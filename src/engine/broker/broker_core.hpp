@@ -56,6 +56,20 @@ public:
     [[nodiscard]] virtual std::vector<Timestamp> due_times() const = 0;
 };
 
+// Lets a reader of the broker's health outlive it. Thread safe.
+class HealthSource {
+public:
+    explicit HealthSource(const BrokerCore& core) noexcept : core_(&core) {}
+
+    [[nodiscard]] Health read() const;
+    void detach(); // from now on, read() returns the last state
+
+private:
+    mutable std::mutex mutex_;
+    const BrokerCore* core_;
+    Health last_;
+};
+
 } // namespace broker
 
 class BrokerCore {
@@ -73,9 +87,10 @@ public:
     void stop();
     void stop_in_background() { stopper_.start(); }
     [[nodiscard]] bool is_called_by_handler() const;
-    void request_stop() noexcept { stop_requested_.set(); }
+    void request_stop() noexcept;
     void wake(std::string_view table, std::string_view queue);
     [[nodiscard]] Health health() const;
+    [[nodiscard]] const auto& health_source() const noexcept { return health_source_; }
 
     // For TestBroker. All but state() are for the time after start().
     [[nodiscard]] Health::State state() const noexcept { return state_; }
@@ -127,6 +142,7 @@ private:
     void warn_about_full_server(const Error& refusal);
     [[nodiscard]] bool start_when_server_has_room();
     void stop_and_wait();
+    void freeze_options() noexcept;
     void close_inboxes();
     void stop_if_drained() noexcept;
 
@@ -135,7 +151,10 @@ private:
     BrokerConfig options_;
     std::shared_ptr<db::Database> database_; // shared with pushes in progress
     std::shared_ptr<notify::Notifier> notifier_;
-    platform::PollableFlag stop_requested_; // also set by the signal handler
+    platform::PollableFlag stop_requested_; // ends run(); also set by a signal or a drain
+    std::atomic<bool> must_stop_ = false;   // request_stop() has been called
+    const std::shared_ptr<broker::HealthSource> health_source_ =
+        std::make_shared<broker::HealthSource>(*this);
     std::unique_ptr<claim::DisconnectMonitor> monitor_;
     std::unique_ptr<claim::Settler> settler_;
     admission::HolderLocks holder_locks_;

@@ -45,7 +45,7 @@ void BrokerDeclarations::open(
             "limits, schedules and death hooks are stored in the control tables: remove use_control_tables(false)");
     const auto warn = [&options](std::string_view table, std::string_view text) {
         options.observer->on(
-            {.kind = Event::Kind::warning, .subscription = table, .table = table, .text = text});
+            {.type = Event::Type::warning, .subscription = table, .table = table, .text = text});
     };
     check(database, effects);
 
@@ -74,7 +74,7 @@ void BrokerDeclarations::open(
             wake_process(table, queue);
             notifier.schedule(table, queue);
             options.observer->on(
-                {.kind = Event::Kind::pushed,
+                {.type = Event::Type::pushed,
                  .subscription = queue.empty() ? std::string_view(table) : queue,
                  .table = table,
                  .count = jobs});

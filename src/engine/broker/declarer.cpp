@@ -8,7 +8,7 @@
 #include "foundation/base/value_conversions.hpp"
 #include "foundation/base/worker_name.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 #include <rowq/version.hpp>
 
 #include <fmt/format.h>
@@ -229,7 +229,7 @@ void Declarer::send_heartbeat() {
 void Declarer::warn(std::string_view text) const {
     const auto& table = declared_.table.name();
     observer_.on(
-        {.kind = Event::Kind::warning, .subscription = table, .table = table, .text = text});
+        {.type = Event::Type::warning, .subscription = table, .table = table, .text = text});
 }
 
 } // namespace rowq::detail::broker

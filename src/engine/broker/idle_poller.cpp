@@ -62,7 +62,7 @@ void report_recovery(db::Database& database, Observer& observer) {
     if (database.pool() == nullptr) return;
     const auto [outage, new_host, writes_again] = database.pool()->take_recovery();
     const auto report = [&](const std::string& text) {
-        observer.on({.kind = Event::Kind::reconnected, .text = text});
+        observer.on({.type = Event::Type::reconnected, .text = text});
     };
     if (new_host) report(fmt::format("moved to host {} of {}", *new_host + 1, database.name()));
     if (writes_again) report(fmt::format("starting new writes to {} again", database.name()));

@@ -3,8 +3,8 @@
 #include "foundation/runtime/timeline.hpp"
 
 #include <rowq/clock.hpp>
+#include <rowq/internal/text.hpp>
 #include <rowq/log.hpp>
-#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <poll.h>
@@ -22,7 +22,7 @@
 
 namespace rowq {
 
-std::string_view to_string(Event::Kind kind) noexcept {
+std::string_view to_string(Event::Type kind) noexcept {
     static constexpr std::array names{
         "opened",   "warning", "claimed",     "started",     "settled",   "renewed",
         "lost",     "failed",  "undecodable", "error",       "idle",      "released",
@@ -56,12 +56,12 @@ std::shared_ptr<Observer> log_observer(LogFormat format) {
 namespace {
 
 std::string_view outcome_code(Outcome outcome) {
-    return outcome.waits() ? "waiting" : to_string(outcome.kind());
+    return outcome.waits() ? "waiting" : to_string(outcome.type());
 }
 
 std::string_view outcome_name(const std::optional<Outcome>& outcome) {
     if (!outcome) return "nothing";
-    if (outcome->kind() == Outcome::Kind::retry_after) return "delayed retry";
+    if (outcome->type() == Outcome::Type::retry_after) return "delayed retry";
     return outcome == dead_letter() ? "dead letter" : outcome_code(*outcome);
 }
 
@@ -74,7 +74,7 @@ std::string job_name(const Event& event) {
 }
 
 std::string describe_routine_event(const Event& event) {
-    std::string text(to_string(event.kind));
+    std::string text(to_string(event.type));
     if (event.job_id != nullptr)
         text += fmt::format(" {} attempt {}", job_name(event), event.attempt);
     if (event.count > 0) text += fmt::format(" {}", event.count);
@@ -85,46 +85,46 @@ std::string describe_routine_event(const Event& event) {
 
 std::string describe_event(const Event& event) {
     const std::string job = job_name(event);
-    switch (event.kind) {
-    case Event::Kind::opened: return fmt::format("reading table {}", event.table);
-    case Event::Kind::warning: return fmt::format("warning: {}", event.text);
-    case Event::Kind::lost:
+    switch (event.type) {
+    case Event::Type::opened: return fmt::format("reading table {}", event.table);
+    case Event::Type::warning: return fmt::format("warning: {}", event.text);
+    case Event::Type::lost:
         return fmt::format(
             "{} lost its lease or lock before it was settled; it may run twice", job);
-    case Event::Kind::failed:
+    case Event::Type::failed:
         if (!event.outcome) return fmt::format("{}: {}", job, event.text); // its handler goes on
         return fmt::format(
             "{} failed on attempt {}: {} (outcome: {})", job, event.attempt, event.text,
             outcome_name(event.outcome));
-    case Event::Kind::undecodable:
+    case Event::Type::undecodable:
         if (event.job_id == nullptr) return std::string(event.text);
         if (!event.outcome)
             return fmt::format("{} cannot be decoded: {} (skipped)", job, event.text);
         return fmt::format(
             "{} cannot be decoded: {} (outcome: {})", job, event.text, outcome_name(event.outcome));
-    case Event::Kind::settled:
+    case Event::Type::settled:
         if (event.outcome && event.outcome->waits()) return job + " is waiting";
         return event.outcome == drop()
                    ? fmt::format("{} was dropped on attempt {}", job, event.attempt)
                    : describe_routine_event(event);
-    case Event::Kind::expired: return job + " has expired, because it missed its deadline";
-    case Event::Kind::error:
+    case Event::Type::expired: return job + " has expired, because it missed its deadline";
+    case Event::Type::error:
         return fmt::format(
             "error: {}{}",
             event.error != nullptr ? std::string_view(event.error->what()) : event.text,
             event.count > 0
                 ? fmt::format(" (and {} such errors since the last report)", event.count)
                 : "");
-    case Event::Kind::stopped:
+    case Event::Type::stopped:
         return event.count == 0
                    ? describe_routine_event(event)
                    : fmt::format("stopped; {} unfinished jobs were released", event.count);
-    case Event::Kind::paused:
-    case Event::Kind::resumed:
-    case Event::Kind::cancelled:
-    case Event::Kind::timed_out:
-    case Event::Kind::reconnected:
-    case Event::Kind::stuck: return std::string(event.text);
+    case Event::Type::paused:
+    case Event::Type::resumed:
+    case Event::Type::cancelled:
+    case Event::Type::timed_out:
+    case Event::Type::reconnected:
+    case Event::Type::stuck: return std::string(event.text);
     default: return describe_routine_event(event);
     }
 }
@@ -136,12 +136,11 @@ std::string log_time(Timestamp time) {
 }
 
 std::string id_json(const Id& id) {
-    return std::holds_alternative<std::string>(id) ? detail::quote_json(to_string(id))
-                                                   : to_string(id);
+    return !id.is_integer() ? detail::quote_json(to_string(id)) : to_string(id);
 }
 
 detail::JsonMembers event_members(const Event& event) {
-    detail::JsonMembers members{{"event", detail::quote_json(to_string(event.kind))}};
+    detail::JsonMembers members{{"event", detail::quote_json(to_string(event.type))}};
     if (event.job_id != nullptr) members.push_back({"id", id_json(*event.job_id)});
     if (!event.job_kind.empty()) members.push_back({"kind", detail::quote_json(event.job_kind)});
     if (event.attempt > 0) members.push_back({"attempt", std::to_string(event.attempt)});
@@ -210,22 +209,22 @@ bool write_unless_full(std::string_view text, std::chrono::milliseconds patience
 } // namespace
 
 LogLevel log_level_of(const Event& event) noexcept {
-    switch (event.kind) {
-    case Event::Kind::error: return event.is_repeat ? LogLevel::debug : LogLevel::error;
-    case Event::Kind::stuck: return LogLevel::error;
-    case Event::Kind::warning:
-    case Event::Kind::lost:
-    case Event::Kind::failed:
-    case Event::Kind::undecodable:
-    case Event::Kind::expired:
-    case Event::Kind::timed_out: return LogLevel::warning;
-    case Event::Kind::opened:
-    case Event::Kind::paused:
-    case Event::Kind::resumed:
-    case Event::Kind::reconnected:
-    case Event::Kind::cancelled: return LogLevel::info;
-    case Event::Kind::stopped: return event.count > 0 ? LogLevel::warning : LogLevel::debug;
-    case Event::Kind::settled: return event.outcome == drop() ? LogLevel::info : LogLevel::debug;
+    switch (event.type) {
+    case Event::Type::error: return event.is_repeat ? LogLevel::debug : LogLevel::error;
+    case Event::Type::stuck: return LogLevel::error;
+    case Event::Type::warning:
+    case Event::Type::lost:
+    case Event::Type::failed:
+    case Event::Type::undecodable:
+    case Event::Type::expired:
+    case Event::Type::timed_out: return LogLevel::warning;
+    case Event::Type::opened:
+    case Event::Type::paused:
+    case Event::Type::resumed:
+    case Event::Type::reconnected:
+    case Event::Type::cancelled: return LogLevel::info;
+    case Event::Type::stopped: return event.count > 0 ? LogLevel::warning : LogLevel::debug;
+    case Event::Type::settled: return event.outcome == drop() ? LogLevel::info : LogLevel::debug;
     default: return LogLevel::debug;
     }
 }

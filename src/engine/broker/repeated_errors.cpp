@@ -19,14 +19,14 @@ std::string series_of(const Error& error) {
 }
 
 bool shows_committed_write(const Event& event) noexcept {
-    return event.kind == Event::Kind::settled || event.kind == Event::Kind::renewed;
+    return event.type == Event::Type::settled || event.type == Event::Type::renewed;
 }
 
 } // namespace
 
 bool RepeatedErrors::is_relevant(const Event& event) const noexcept {
-    if (event.kind == Event::Kind::error) return event.error != nullptr && event.job_id == nullptr;
-    return event.kind == Event::Kind::reconnected || (in_outage_ && shows_committed_write(event));
+    if (event.type == Event::Type::error) return event.error != nullptr && event.job_id == nullptr;
+    return event.type == Event::Type::reconnected || (in_outage_ && shows_committed_write(event));
 }
 
 void RepeatedErrors::on(const Event& event) noexcept {
@@ -36,14 +36,14 @@ void RepeatedErrors::on(const Event& event) noexcept {
 
 void RepeatedErrors::on(const Event& event, Time now) noexcept try {
     if (!is_relevant(event)) return next_->on(event);
-    if (event.kind == Event::Kind::error) return next_->on(marked(event, now));
-    if (event.kind == Event::Kind::reconnected) {
+    if (event.type == Event::Type::error) return next_->on(marked(event, now));
+    if (event.type == Event::Type::reconnected) {
         forget_all();
     } else if (const auto outage = end_outage(now)) {
         const auto text = fmt::format(
             "the database accepts writes again, after {:.1f} s of errors",
             std::chrono::duration<double>(outage->last - outage->first).count());
-        next_->on({.kind = Event::Kind::reconnected, .text = text});
+        next_->on({.type = Event::Type::reconnected, .text = text});
     }
     next_->on(event);
 } catch (const std::bad_alloc&) {

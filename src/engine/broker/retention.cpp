@@ -142,7 +142,7 @@ Retention::Pruner::Progress Retention::Pruner::step() {
     }
     if (deleted > 0)
         reporter().report(
-            {.kind = Event::Kind::pruned, .count = deleted, .text = rowq::to_string(state_)});
+            {.type = Event::Type::pruned, .count = deleted, .text = rowq::to_string(state_)});
     return {deleted, !cursor_};
 }
 

@@ -351,7 +351,7 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
     db::RunResult claimed;
     auto& held = static_cast<AdvisoryClaim&>(*finished.held);
     held.entry.leave();
-    if (kind == Outcome::Kind::retry) cursor_.request_rescan();
+    if (kind == Outcome::Type::retry) cursor_.request_rescan();
     Scan scan(cursor_, request.filter);
     const auto failure = failure_of([&] {
         const auto settling = settlement_calls(queue_, held.content, finished.settlement);
@@ -462,7 +462,7 @@ void AdvisoryClaims::settle_now(FinishedJob& finished) {
 void AdvisoryClaims::release(ClaimedJob& held, bool unstarted) {
     settle_and_unlock(
         held, unstarted ? release_calls(queue_, held.content) : SettlementCalls(),
-        {.kind = Outcome::Kind::retry}, nullptr);
+        {.kind = Outcome::Type::retry}, nullptr);
 }
 
 } // namespace

@@ -98,8 +98,8 @@ bool ClaimCursor::finish_probe(Cursor first, bool bloated, Time began, Time now)
     const bool was_bloated = std::exchange(bloated_, bloated);
     if (!bloated || !first) return was_bloated && !bloated;
     row_ = std::move(first);
-    if (auto* id = std::get_if<std::int64_t>(&row_->id); id != nullptr && *id > 0)
-        --*id;
+    if (row_->id.is_integer() && row_->id.integer() > 0)
+        row_->id = row_->id.integer() - 1;
     else
         row_.reset();
     row_rescan_ = ++rescans_;

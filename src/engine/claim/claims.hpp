@@ -100,7 +100,7 @@ inline constexpr std::chrono::milliseconds max_outcome_wait{100};
 
 // The outcome to apply to a job's row.
 struct Settlement {
-    Outcome::Kind kind = Outcome::Kind::ack;
+    Outcome::Type kind = Outcome::Type::ack;
     Timestamp due_at{}; // for retry_after and snooze
     // Requeue the job (at `due_at`, if it has one) without counting this attempt. Its handler may
     // have run, for example until a deadlock or failover.

@@ -12,7 +12,7 @@ namespace rowq::detail::claim {
 sql::CustomStatements custom_statements(
     const CustomSql& custom, const TableSpec& table, const sql::Catalog& catalog,
     const sql::Dialect& dialect) {
-    using Kind = Outcome::Kind;
+    using Type = Outcome::Type;
     using sql::Parameter;
     const std::array known{
         sql::NamedParameter{"id", Parameter::id}, sql::NamedParameter{"queue", Parameter::queue},
@@ -26,12 +26,12 @@ sql::CustomStatements custom_statements(
     };
     sql::CustomStatements statements;
     const bool delays_in_memory = custom.retry_after.empty() && !table.has(Role::due_at);
-    const std::array<std::pair<Kind, std::string_view>, 5> texts{
-        {{Kind::ack, custom.ack},
-         {Kind::drop, custom.drop.empty() ? custom.ack : custom.drop},
-         {Kind::retry, custom.retry},
-         {Kind::retry_after, delays_in_memory ? custom.retry : custom.retry_after},
-         {Kind::dead_letter, custom.dead_letter}}};
+    const std::array<std::pair<Type, std::string_view>, 5> texts{
+        {{Type::ack, custom.ack},
+         {Type::drop, custom.drop.empty() ? custom.ack : custom.drop},
+         {Type::retry, custom.retry},
+         {Type::retry_after, delays_in_memory ? custom.retry : custom.retry_after},
+         {Type::dead_letter, custom.dead_letter}}};
     for (const auto& [kind, text] : texts) {
         if (!text.empty())
             statements.settlements.at(static_cast<std::size_t>(kind)) = build(text, known);

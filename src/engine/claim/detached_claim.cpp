@@ -34,7 +34,7 @@ void ack(
         queue.table.isolation() > Isolation::read_committed)
         session.rollback();
     throw unchanged_error(
-        queue, Outcome::Kind::ack, content.id, session.run(find_row_calls(queue, content)), tokens);
+        queue, Outcome::Type::ack, content.id, session.run(find_row_calls(queue, content)), tokens);
 }
 
 // Sends the acks in one round trip. Repeats those that changed nothing through ack(), which tries
@@ -64,7 +64,7 @@ Error release_uncommitted(
     const Id& id = held.content.id;
     Error error = cause;
     if (cause.job_id() != id)
-        error = size == 1 ? settlement_error(queue, cause, Outcome::Kind::ack, id)
+        error = size == 1 ? settlement_error(queue, cause, Outcome::Type::ack, id)
                           : queue.located(batch_error(cause, size), id);
     const bool refund = error.code() == ErrorCode::batch_rolled_back ||
                         error.cause() == ErrorCause::conflict ||

@@ -186,7 +186,7 @@ std::optional<ClaimResult> RowLockClaims::settle_and_claim(
         return SessionClaims::settle_and_claim(std::move(finished), request);
     WatchedSession session;
     db::RunResult claimed;
-    if (kind == Outcome::Kind::retry) wake();
+    if (kind == Outcome::Type::retry) wake();
     Scan scan(cursor_, request.filter);
     const auto failure = failure_of([&] {
         const auto settling = settlement_calls(queue_, finished.held->content, finished.settlement);
@@ -223,7 +223,7 @@ void RowLockClaims::settle_now(FinishedJob& finished) {
     auto session = static_cast<SessionClaim&>(held).take_session(queue_, settlement.kind);
     const auto calls = settlement_calls(queue_, held.content, settlement);
     if (calls.empty()) return session->rollback();
-    const bool commits_writes = held.wrote() && settlement.kind == Outcome::Kind::ack;
+    const bool commits_writes = held.wrote() && settlement.kind == Outcome::Type::ack;
     LockWaitWarning warning(callbacks_, held.content.id, event_name(settlement.kind));
     history::Writes record(settlement.record);
     auto settled =

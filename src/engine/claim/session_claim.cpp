@@ -74,11 +74,11 @@ void SessionClaim::open_transaction() {
     });
 }
 
-WatchedSession SessionClaim::take_session(const Queue& queue, Outcome::Kind settlement) {
+WatchedSession SessionClaim::take_session(const Queue& queue, Outcome::Type settlement) {
     auto session = take_session(queue);
     if (!wrote()) return session;
     try {
-        if (settlement == Outcome::Kind::ack)
+        if (settlement == Outcome::Type::ack)
             transaction->check_committable();
         else if (lock)
             session->rollback();
@@ -107,7 +107,7 @@ WatchedSession SessionClaim::take_session(const Queue& queue) {
 
 bool SessionClaims::settled(FinishedJob finished) {
     const auto failure = failure_of([&] {
-        if (finished.settlement.unstarted && finished.settlement.kind == Outcome::Kind::retry)
+        if (finished.settlement.unstarted && finished.settlement.kind == Outcome::Type::retry)
             release(*finished.held, true);
         else
             settle_now(finished);
@@ -147,7 +147,7 @@ db::RunResult commit_if_settled(
 }
 
 void check_settled(
-    const Queue& queue, db::Connection& session, const db::RunResult& ran, Outcome::Kind kind,
+    const Queue& queue, db::Connection& session, const db::RunResult& ran, Outcome::Type kind,
     const Content& job) {
     const Id& id = job.id;
     const auto check = [&](const db::RunResult& one) {

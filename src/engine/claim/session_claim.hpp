@@ -58,7 +58,7 @@ public:
     [[nodiscard]] WatchedSession take_session(const Queue& queue);
     // Like take_session(queue), but prepares for a settlement: keeps the handler's writes for an
     // ack and rolls them back otherwise. Throws for an ack if some of the writes were lost.
-    [[nodiscard]] WatchedSession take_session(const Queue& queue, Outcome::Kind settlement);
+    [[nodiscard]] WatchedSession take_session(const Queue& queue, Outcome::Type settlement);
 
     Value version; // the row version, if the row-lock strategy needs it
     // Advisory strategy only: the lock on the job's key, and the limits for the handler's
@@ -105,7 +105,7 @@ private:
 // Throws unless the settlement changed its row or needed no statement. The code is `lock_lost` if
 // the connection failed before anything could be committed.
 void check_settled(
-    const Queue& queue, db::Connection& session, const db::RunResult& ran, Outcome::Kind kind,
+    const Queue& queue, db::Connection& session, const db::RunResult& ran, Outcome::Type kind,
     const Content& job);
 
 // Settles a job in two round trips, and commits only if that changes its row. The handler's writes,

@@ -47,7 +47,7 @@ void Claimer::check_readiness() {
     }
     if (was_unready_.exchange(false))
         reporter_.report(
-            {.kind = Event::Kind::reconnected, .text = "ready again, so claims go on"});
+            {.type = Event::Type::reconnected, .text = "ready again, so claims go on"});
 }
 
 Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
@@ -67,7 +67,7 @@ Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settle
     auto result = make_jobs(*claimed, began);
     if (!result.jobs.empty() && !shutdown_.stop_requested())
         reporter_.report(
-            {.kind = Event::Kind::claimed,
+            {.type = Event::Type::claimed,
              .count = result.jobs.size(),
              .claim_time =
                  std::chrono::duration_cast<Job::Duration>(queue_.timeline.now() - sent)});

@@ -238,13 +238,13 @@ claim::FinishedJob Completer::prepare(
     Job& job, std::unique_ptr<claim::ClaimedJob> held) const noexcept {
     const Decision& decision = job.decision();
     claim::Settlement settlement{
-        .kind = decision.outcome.value_or(retry()).kind(),
+        .kind = decision.outcome.value_or(retry()).type(),
         .due_at = decision.due_at,
         .unstarted = !decision.outcome || decision.reason == Decision::Reason::postponed ||
-                     decision.outcome->kind() == Outcome::Kind::snooze,
+                     decision.outcome->type() == Outcome::Type::snooze,
         .failure = decision.failure};
     if (const auto& termination = decision.termination) {
-        settlement.kind = Outcome::Kind::drop; // which rolls back the handler's writes
+        settlement.kind = Outcome::Type::drop; // which rolls back the handler's writes
         settlement.unstarted = false;
         settlement.change = {termination, &termination->change};
         settlement.effects = termination->effects;
@@ -307,11 +307,11 @@ Feedback Completer::report_success(const Job& job) const {
     if (reason == Decision::Reason::no_dead_letter) return Feedback::none; // reported as an error
     if (const auto& termination = job.decision().termination) { // a cancel was reported earlier
         if (termination->event == lifecycle::Event::expire)
-            reporter_.report({.kind = Event::Kind::expired}, &job);
+            reporter_.report({.type = Event::Type::expired}, &job);
         return Feedback::none;
     }
     reporter_.report(
-        {.kind = outcome ? Event::Kind::settled : Event::Kind::released, .outcome = outcome}, &job);
+        {.type = outcome ? Event::Type::settled : Event::Type::released, .outcome = outcome}, &job);
     if (outcome == ack() || outcome == rowq::drop()) return Feedback::acked;
     return feedback_for(reason);
 }

@@ -60,13 +60,13 @@ claim::ClaimCallbacks Consumer::claim_callbacks() {
     return {
         .renewed =
             [this](std::size_t count) {
-                reporter_.report({.kind = Event::Kind::renewed, .count = count});
+                reporter_.report({.type = Event::Type::renewed, .count = count});
             },
         .lost = [this](const Id& id) { on_lost(id); },
         .ended =
             [this](const Id& id) {
                 reporter_.report(
-                    {.kind = Event::Kind::warning,
+                    {.type = Event::Type::warning,
                      .job_id = &id,
                      .text = fmt::format(
                          "the lease of job {} expired before it could be renewed; it may run twice",
@@ -75,7 +75,7 @@ claim::ClaimCallbacks Consumer::claim_callbacks() {
         .error = [this](const Error& error) { reporter_.report_error(error); },
         .warning =
             [this](const Id& id, std::string_view text) {
-                reporter_.report({.kind = Event::Kind::warning, .job_id = &id, .text = text});
+                reporter_.report({.type = Event::Type::warning, .job_id = &id, .text = text});
             },
         .due =
             [this] {
@@ -185,7 +185,7 @@ void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, Claimer::
 // After a claim finds nothing, reports rows with invalid ids. If no job was in flight either
 // (`idle`), also emits the idle event and checks whether a drain is complete.
 void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
-    if (idle) reporter_.report({.kind = Event::Kind::idle});
+    if (idle) reporter_.report({.type = Event::Type::idle});
     const auto filter = delivery_history_.filter();
     inspector_.inspect(filter);
     if (!idle || !config_.options->drain || !inspector_.is_drained(filter)) return;
@@ -276,7 +276,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
 
 // Reports a lost claim and frees the job's connection now, since its handler may run for hours.
 void Consumer::on_lost(const Id& id) {
-    reporter_.report({.kind = Event::Kind::lost, .job_id = &id});
+    reporter_.report({.type = Event::Type::lost, .job_id = &id});
     Lock lock(mutex_);
     const auto job = scheduler_.jobs().find_started(id);
     lock.unlock(); // closing a connection can block
@@ -303,9 +303,9 @@ void Consumer::set_paused(bool paused, const admission::Admission::Names& groups
     unlock_and_release(lock);
     if (paused == was_paused) return;
     if (paused)
-        reporter_.report({.kind = Event::Kind::paused, .text = "paused until \"rowq resume\""});
+        reporter_.report({.type = Event::Type::paused, .text = "paused until \"rowq resume\""});
     else
-        reporter_.report({.kind = Event::Kind::resumed, .text = "resumed"});
+        reporter_.report({.type = Event::Type::resumed, .text = "resumed"});
 }
 
 bool Consumer::set_limits(

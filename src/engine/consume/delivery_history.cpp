@@ -40,7 +40,7 @@ bool is_stuck(const Job& job, const Error& failure) {
 void DeliveryHistory::record(const Job& job, const Error* failure) {
     const auto& outcome = job.decision().outcome;
     const bool custom_sql =
-        outcome && queue_.plan.custom.settlements[static_cast<std::size_t>(outcome->kind())];
+        outcome && queue_.plan.custom.settlements[static_cast<std::size_t>(outcome->type())];
     if (counts_in_memory_ && failure == nullptr) update_attempt_count(job);
     if (outcome && (failure != nullptr || has_rejections_)) track_rejection(job, failure);
     if (outcome == ack() && failure == nullptr && !custom_sql && !active_) return;
@@ -100,7 +100,7 @@ std::string DeliveryHistory::settlement_error() const {
 // Updates the job's history. Returns whether the job may be due again without any backoff.
 bool DeliveryHistory::record_locked(
     const Job& job, const Error* failure, bool custom_sql, Time now) {
-    using Kind = Outcome::Kind;
+    using Type = Outcome::Type;
     const Decision& decision = job.decision();
     const bool lost_deadlock = failure != nullptr && failure->cause() == ErrorCause::conflict &&
                                decision.outcome && !job.has_transaction();
@@ -136,10 +136,10 @@ bool DeliveryHistory::record_locked(
         if (is_stuck(job, *failure)) backoff_.quarantine(job.id(), now);
         return true;
     }
-    const Kind kind = decision.outcome->kind();
-    if (kind == Kind::snooze || (decision.reason == Decision::Reason::postponed && job.ran()))
+    const Type kind = decision.outcome->type();
+    if (kind == Type::snooze || (decision.reason == Decision::Reason::postponed && job.ran()))
         return decision.outcome->delay() < RedeliveryBackoff::first_delay;
-    if (kind == Kind::retry || kind == Kind::retry_after) {
+    if (kind == Type::retry || kind == Type::retry_after) {
         if (custom_sql || job.attempt_was_raised()) count_attempt(job, false, now);
         // Custom SQL may change the job's data, so the count must not depend on its fingerprint.
         if (custom_sql)
@@ -148,7 +148,7 @@ bool DeliveryHistory::record_locked(
         return custom_sql || decision.outcome->delay() < RedeliveryBackoff::first_delay;
     }
     // Custom SQL may leave the job due, and another subscription may move a dead letter back.
-    const bool may_return = kind == Kind::dead_letter || custom_sql;
+    const bool may_return = kind == Type::dead_letter || custom_sql;
     if (may_return)
         backoff_.set_min_attempt(job.id(), 0, now);
     else
@@ -180,7 +180,7 @@ void DeliveryHistory::assign_attempt(Job& job) const {
 void DeliveryHistory::update_attempt_count(const Job& job) {
     if (job.decision().reason == Decision::Reason::postponed && job.ran()) return; // for a step
     const auto& outcome = job.decision().outcome;
-    if (!outcome || outcome->kind() == Outcome::Kind::snooze) return;
+    if (!outcome || outcome->type() == Outcome::Type::snooze) return;
     constexpr std::size_t max_jobs = 250'000;
     const std::lock_guard lock(mutex_);
     if (!is_retry(*outcome)) {

@@ -48,7 +48,7 @@ std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> execu
         runnable.push_back(&execution);
         execution.delivery = Access::make<Delivery>(job.shared_from_this());
         job.begin_call(queue_.clock);
-        reporter_.report({.kind = Event::Kind::started, .delivery = &execution.delivery}, &job);
+        reporter_.report({.type = Event::Type::started, .delivery = &execution.delivery}, &job);
     }
     if (runnable.empty()) return std::nullopt;
 

@@ -86,9 +86,7 @@ ReceiverCore::ReceiverCore(Subscription subscribed)
     subscription.workers(consume::Inbox::unknown_workers);
 }
 
-ReceiverCore::~ReceiverCore() {
-    if (inbox_) inbox_->suspend(true);
-}
+ReceiverCore::~ReceiverCore() { inbox_->suspend(true); }
 
 void ReceiverCore::receive(std::size_t max, std::chrono::milliseconds timeout) {
     inbox_->receive(max, timeout);

@@ -3,7 +3,7 @@
 #include "engine/consume/completer.hpp"
 #include "model/lifecycle/failed_step.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <algorithm>
 #include <exception>
@@ -54,13 +54,13 @@ lifecycle::Event Decision::event() const noexcept {
     using To = lifecycle::Event;
     if (termination) return termination->event;
     if (!outcome) return To::release;
-    switch (outcome->kind()) {
-    case Outcome::Kind::ack: return To::ack;
-    case Outcome::Kind::drop: return To::drop;
-    case Outcome::Kind::retry: return To::retry;
-    case Outcome::Kind::retry_after: return To::retry_later;
-    case Outcome::Kind::dead_letter: return To::die;
-    case Outcome::Kind::snooze: break;
+    switch (outcome->type()) {
+    case Outcome::Type::ack: return To::ack;
+    case Outcome::Type::drop: return To::drop;
+    case Outcome::Type::retry: return To::retry;
+    case Outcome::Type::retry_after: return To::retry_later;
+    case Outcome::Type::dead_letter: return To::die;
+    case Outcome::Type::snooze: break;
     }
     return lifecycle::is_wait_mark(due_at) ? To::wait : To::snooze;
 }

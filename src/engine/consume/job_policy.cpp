@@ -77,7 +77,8 @@ JobPolicies::JobPolicies(
     fallback_ = common;
     if (handler.call || handler.call_batch) {
         KindOptions all;
-        all.is_fallback = true;
+        all.is_fallback = handler.type == nullptr;
+        if (handler.type != nullptr) all.names.emplace_back(handler.type->kind);
         add(all, common);
     } else if (handler.kinds.empty()) {
         throw Error(ErrorCode::invalid_config, "the subscription has no handler: add a kind");

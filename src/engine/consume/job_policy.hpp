@@ -15,11 +15,11 @@
 namespace rowq::detail::consume {
 
 [[nodiscard]] constexpr bool is_retry(Outcome outcome) noexcept {
-    return outcome.kind() == Outcome::Kind::retry || outcome.kind() == Outcome::Kind::retry_after;
+    return outcome.type() == Outcome::Type::retry || outcome.type() == Outcome::Type::retry_after;
 }
 
 [[nodiscard]] constexpr bool has_delay(Outcome outcome) noexcept {
-    return outcome.kind() == Outcome::Kind::retry_after || outcome.kind() == Outcome::Kind::snooze;
+    return outcome.type() == Outcome::Type::retry_after || outcome.type() == Outcome::Type::snooze;
 }
 
 using MiddlewareList = std::vector<std::shared_ptr<Middleware>>;

@@ -5,8 +5,8 @@
 #include "foundation/base/backoff.hpp"
 #include "storage/query/bind.hpp"
 
+#include <rowq/internal/text.hpp>
 #include <rowq/step.hpp>
-#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 
@@ -139,7 +139,7 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
 
     const auto not_run = [&](Decision decision, std::string_view why) {
         reporter_.report(
-            {.kind = Event::Kind::failed, .outcome = decision.outcome, .text = why}, &job);
+            {.type = Event::Type::failed, .outcome = decision.outcome, .text = why}, &job);
         return decision;
     };
     const int attempt = std::max(job.attempt(), history.min_attempt);
@@ -196,11 +196,11 @@ bool OutcomePolicy::needs_review(const Job& job, const Decision& decision) const
     if (decision.reason == Reason::cancelled) return true;
     if (!job.ran() || job.maybe_lost() || decision.reason == Reason::failover) return false;
     if (const auto& outcome = decision.outcome; outcome &&
-                                                outcome->kind() != Outcome::Kind::snooze &&
+                                                outcome->type() != Outcome::Type::snooze &&
                                                 decision.reason != Reason::postponed) {
         const bool is_counted =
             queue_.table.has(Role::attempt) &&
-            !queue_.plan.custom.settlements[static_cast<std::size_t>(outcome->kind())];
+            !queue_.plan.custom.settlements[static_cast<std::size_t>(outcome->type())];
         if (!is_retry(*outcome) || is_counted) return false;
     }
     return supervisor_.watches();
@@ -257,7 +257,7 @@ std::optional<Decision> OutcomePolicy::after_halt(
     return after_postponement(job, postponed);
 } catch (const Suspended&) {
     return Decision{
-        Outcome(Outcome::Kind::snooze, Outcome::indefinite), Reason::normal,
+        Outcome(Outcome::Type::snooze, Outcome::indefinite), Reason::normal,
         lifecycle::waiting_time};
 } catch (const Interrupted&) {
     if (!job.timed_out() && dynamic_cast<const JobTimeout*>(thrown) == nullptr)
@@ -283,7 +283,7 @@ void OutcomePolicy::report_failed_step(
     const Job& job, const JobFailure& failure, bool ends_run) const {
     const auto outcome = failure.outcome() == dead_letter() ? std::nullopt : failure.outcome();
     reporter_.report(
-        {.kind = Event::Kind::failed, .outcome = outcome, .text = log_text(failure)}, &job);
+        {.type = Event::Type::failed, .outcome = outcome, .text = log_text(failure)}, &job);
     if (ends_run || !job.record) return;
     const auto recorded = with_failure({retry()}, job, job.attempt(), recorded_text(failure));
     record_failed_step(job, recorded.failure->message);
@@ -407,7 +407,7 @@ std::optional<Decision> OutcomePolicy::after_exception(
     const Job& job = *execution.job;
     if (!execution.delivery) { // the handler had already settled it or passed it on
         if (!was_halted(job))
-            reporter_.report({.kind = Event::Kind::failed, .text = log_text(error)}, &job);
+            reporter_.report({.type = Event::Type::failed, .text = log_text(error)}, &job);
         return std::nullopt;
     }
     if (auto imposed = after_halt(job, &error)) return imposed;
@@ -450,7 +450,7 @@ Decision OutcomePolicy::after_handler_failure(
             failure != nullptr ? failure->details() : "");
     else if (dynamic_cast<const JobTimeout*>(&thrown) != nullptr)
         reporter_.report(
-            {.kind = Event::Kind::timed_out,
+            {.type = Event::Type::timed_out,
              .text = fmt::format("job {} timed out", rowq::to_string(job.id()))},
             &job);
     const std::exception& error = timeout ? *timeout : thrown;
@@ -464,7 +464,7 @@ Decision OutcomePolicy::after_handler_failure(
     const auto outcome = without_commit(job, ask_failure_policy(job, error));
     auto decision = after_outcome(job, outcome, false, &error);
     reporter_.report(
-        {.kind = Event::Kind::failed,
+        {.type = Event::Type::failed,
          .outcome = decision.outcome.value_or(outcome),
          .text = log_text(error)},
         &job);
@@ -507,7 +507,7 @@ Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception&
             job, std::clamp<std::chrono::milliseconds>(
                      std::chrono::ceil<std::chrono::milliseconds>(policy.backoff.max), 1s, 24h));
     reporter_.report(
-        {.kind = Event::Kind::undecodable, .outcome = decision.outcome, .text = log_text(error)},
+        {.type = Event::Type::undecodable, .outcome = decision.outcome, .text = log_text(error)},
         &job);
     return decision;
 }

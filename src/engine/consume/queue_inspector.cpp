@@ -3,7 +3,7 @@
 #include "engine/claim/schema_tracker.hpp"
 #include "foundation/base/value_conversions.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -53,7 +53,7 @@ void QueueInspector::report_invalid_ids(const query::Inputs& inputs) {
         queue_.table.has_binary_ids() ? "not a binary UUID" : "neither an integer nor text", count);
     if (!rowids.empty()) text += fmt::format("; such as rowid {}", fmt::join(rowids, ", "));
     reporter_.report(
-        {.kind = Event::Kind::undecodable, .count = static_cast<std::size_t>(count), .text = text});
+        {.type = Event::Type::undecodable, .count = static_cast<std::size_t>(count), .text = text});
 }
 
 void QueueInspector::report_unknown_kinds(const query::Inputs& inputs) {
@@ -106,7 +106,7 @@ void QueueInspector::warn_blocked(const Id& head, const std::string& group) cons
         "FIFO group \"{}\" is blocked by dead job {}, so its later jobs do not run: redrive or "
         "delete that job, or use the order key-skip-dead or queue-skip-dead",
         queue_.table.all_fifo_groups() ? group : queue_.name, rowq::to_string(head)));
-    reporter_.report({.kind = Event::Kind::warning, .job_id = &head, .text = text});
+    reporter_.report({.type = Event::Type::warning, .job_id = &head, .text = text});
 }
 
 } // namespace rowq::detail::consume

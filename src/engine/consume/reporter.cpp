@@ -13,15 +13,15 @@ void Reporter::report(Event event, const Job* job) const {
         event.job_id = &job->id();
         event.job_kind = job->content.kind;
         event.attempt = job->attempt();
-        if (event.kind == Event::Kind::settled && event.outcome) note_outcome(*event.outcome, *job);
+        if (event.type == Event::Type::settled && event.outcome) note_outcome(*event.outcome, *job);
     }
     if (job != nullptr && job->ran()) {
         event.wait_time = job->wait_time();
-        if (event.kind != Event::Kind::started) event.run_time = job->run_time();
+        if (event.type != Event::Type::started) event.run_time = job->run_time();
     }
-    if (event.kind == Event::Kind::started || event.kind == Event::Kind::settled) count(event);
+    if (event.type == Event::Type::started || event.type == Event::Type::settled) count(event);
     observer_.on(event);
-    if (event.kind == Event::Kind::started && job != nullptr && job->is_suspect())
+    if (event.type == Event::Type::started && job != nullptr && job->is_suspect())
         warn(
             fmt::format(
                 "job {} came back from an expired lease with few attempts left, so this process starts "
@@ -36,7 +36,7 @@ void Reporter::count(const Event& event) const {
     if (event.outcome == drop()) ++counters_.dropped;
     if (event.outcome && is_retry(*event.outcome)) ++counters_.retried;
     if (event.outcome == dead_letter()) ++counters_.dead;
-    if (event.kind != Event::Kind::started) return;
+    if (event.type != Event::Type::started) return;
     ++counters_.started;
     if (!event.wait_time) return;
     const std::int64_t wait =
@@ -59,7 +59,7 @@ void Reporter::note_outcome(Outcome outcome, const Job& job) const {
         ++outcomes_.failures;
         outcomes_.failed_job = job.id();
         outcomes_.failed_at = as_wall_time(queue_.timeline.now());
-    } else if (job.ran() && (outcome.kind() != Outcome::Kind::snooze || outcomes_.failures == 0)) {
+    } else if (job.ran() && (outcome.type() != Outcome::Type::snooze || outcomes_.failures == 0)) {
         const auto run = floor<std::chrono::milliseconds>(job.run_time());
         const auto now = as_wall_time(job.started_at() + run);
         if (outcomes_.succeeded_at < floor<days>(now)) outcomes_.longest_run /= 2;
@@ -73,12 +73,12 @@ RecentOutcomes Reporter::outcomes() const {
 }
 
 void Reporter::warn(std::string_view text, const Job* job) const {
-    report({.kind = Event::Kind::warning, .text = text}, job);
+    report({.type = Event::Type::warning, .text = text}, job);
 }
 
 void Reporter::report_error(const Error& error, int attempt) const {
     report(
-        {.kind = Event::Kind::error,
+        {.type = Event::Type::error,
          .job_id = error.job_id() ? &*error.job_id() : nullptr,
          .attempt = attempt,
          .text = error.what(),

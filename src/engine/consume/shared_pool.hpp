@@ -4,7 +4,7 @@
 #include "engine/admission/slot_arbiter.hpp"
 #include "engine/consume/scheduler.hpp"
 
-#include <rowq/worker_pool.hpp>
+#include <rowq/subscription.hpp>
 
 #include <functional>
 #include <map>

@@ -9,8 +9,8 @@
 #include "foundation/runtime/deadline.hpp"
 #include "storage/sql/control/conversion.hpp"
 
+#include <rowq/internal/text.hpp>
 #include <rowq/limit.hpp>
-#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -5,7 +5,7 @@
 #include "foundation/base/value_conversions.hpp"
 #include "model/table/description.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <nlohmann/json.hpp>
 
@@ -20,7 +20,7 @@ namespace {
 using nlohmann::json;
 
 json id_to_json(const Id& id) {
-    return std::visit([](const auto& key) { return json(key); }, id);
+    return id.is_integer() ? json(id.integer()) : json(rowq::to_string(id));
 }
 
 struct MalformedStatus : std::exception {};

@@ -6,7 +6,7 @@
 #include "storage/sql/control/migrations.hpp"
 #include "storage/sql/postgres/citus.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "engine/control/registration.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

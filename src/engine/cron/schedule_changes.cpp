@@ -4,7 +4,7 @@
 #include "engine/cron/due_runs.hpp"
 #include "foundation/runtime/deadline.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

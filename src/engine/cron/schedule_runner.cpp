@@ -4,7 +4,7 @@
 #include "foundation/base/backoff.hpp"
 #include "foundation/base/worker_name.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

@@ -5,7 +5,7 @@
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/conflict_retry.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <algorithm>
 

@@ -88,7 +88,8 @@ void ScheduledJobs::check(const Schedule& schedule) const {
     const auto reject_if = [](bool is_wrong, std::string_view why) {
         if (is_wrong) throw Error(ErrorCode::invalid_config, why);
     };
-    check_destination(fitted_, schedule.queue, false);
+    check_destination(fitted_, false);
+    check_payload(table_, encode_text_payload(schedule.payload).front());
     std::vector settings{settings_for(schedule, database_.timeline().wall_time())};
     const bool has_effects = effects_for(settings) != nullptr;
     reject_if(

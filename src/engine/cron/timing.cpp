@@ -4,7 +4,7 @@
 #include "storage/sql/text.hpp"
 
 #include <rowq/error.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <cctz/civil_time.h>
 #include <cctz/time_zone.h>

@@ -1,7 +1,7 @@
 // A handler may log without end, so a run keeps only the end of its log.
 #pragma once
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <string>
 

@@ -42,6 +42,18 @@ std::string_view instead_of_setting(Role role) {
 
 } // namespace
 
+// Bytes are refused even if they happen to be text, so that the first push shows the mistake.
+void check_payload(const TableSpec& table, const Value& payload) {
+    if (!table.as_declared().has_text_payload) return;
+    const auto* text = std::get_if<std::string>(&payload);
+    if (std::holds_alternative<Bytes>(payload) || (text != nullptr && !is_text_id(*text)))
+        throw Error(
+            ErrorCode::publish,
+            "the payload is binary, but the table's payload column is text: create the table with "
+            "StandardTableOptions::binary_payload or \"rowq init --with binary-payload\", or encode "
+            "the payload as UTF-8 without zero bytes");
+}
+
 ColumnValues::ColumnValues(
     const TableSpec& table, std::string_view queue, const PushOptions& options, std::size_t jobs)
     : table_(table),
@@ -170,6 +182,7 @@ Value ColumnValues::job_id(Value given) const {
 
 // The id is the first column of every description.
 std::vector<Value> ColumnValues::of_job(std::vector<Value> encoded) const {
+    if (!row_mode_) check_payload(table_, encoded.at(0));
     if (!row_mode_ && !shape_.id && extra_.empty()) return encoded;
     std::vector<Value> values;
     if (shape_.id)

@@ -13,6 +13,9 @@
 
 namespace rowq::detail {
 
+// Throws `publish` if a standard table's text column cannot store the payload on every database.
+void check_payload(const TableSpec& table, const Value& payload);
+
 // Combines a push's header columns, extra columns and ids with the data of its jobs.
 class ColumnValues {
 public:

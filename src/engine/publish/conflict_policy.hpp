@@ -3,7 +3,7 @@
 
 #include "model/lifecycle/encoding.hpp"
 
-#include <rowq/unique.hpp>
+#include <rowq/push_options.hpp>
 
 namespace rowq::detail {
 

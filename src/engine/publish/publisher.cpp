@@ -2,8 +2,8 @@
 #include "engine/notify/notifier.hpp"
 #include "engine/publish/plain_push.hpp"
 #include "engine/publish/push_checks.hpp"
+#include "engine/publish/push_plan.hpp"
 #include "engine/publish/unique_push.hpp"
-#include "foundation/base/json_object.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/conflict_retry.hpp"
 #include "storage/db/database.hpp"
@@ -22,54 +22,27 @@
 
 namespace rowq::detail {
 
-namespace {
-
-// Returns the options of one job: its own, and those of the call that it does not set.
-PushOptions merged_options(PushOptions own, const PushOptions& common) {
-    if (!own.delay && !own.due_at) {
-        own.delay = common.delay;
-        own.due_at = common.due_at;
-    }
-    if (!own.priority) own.priority = common.priority;
-    if (!own.kind) own.kind = common.kind;
-    if (!own.partition_key) own.partition_key = common.partition_key;
-    if (own.trace.traceparent.empty()) own.trace = common.trace;
-    if (!own.keep_result) own.keep_result = common.keep_result;
-    if (own.after.empty()) own.after = common.after;
-    if (!own.after_job_group) own.after_job_group = common.after_job_group;
-    if (!own.job_group) own.job_group = common.job_group;
-    if (!own.expires) own.expires = common.expires;
-    own.run_anyway |= common.run_anyway;
-    own.columns.insert(common.columns.begin(), common.columns.end());
-    if (!common.headers) return own;
-    auto members = own.headers ? split_json_object(own.headers->text()) : JsonMembers();
-    if (!members) return own; // ColumnValues reports it
-    for (auto& member : split_json_object(common.headers->text()).value_or(JsonMembers())) {
-        if (std::ranges::count(*members, member.name, &JsonMember::name) == 0)
-            members->push_back(std::move(member));
-    }
-    own.headers = join_json_object(*members);
-    return own;
-}
-
-} // namespace
-
 struct PublisherCore::State {
+    [[nodiscard]] Error with_context(const Error& error, const std::string& to) const {
+        return error.at(table.name(), to.empty() ? table.name() : to);
+    }
     [[nodiscard]] Error with_context(const Error& error) const {
-        return error.at(table.name(), queue.empty() ? table.name() : queue);
+        return with_context(error, queue);
     }
     [[noreturn]] void reject(std::string_view text) const {
         throw with_context({ErrorCode::invalid_config, text});
     }
-    [[nodiscard]] Error as_failure(const Error& error) const;
     [[nodiscard]] std::shared_ptr<db::Database> open() const;
-    [[nodiscard]] Inserts::Settings check(
-        std::string_view to, const PushOptions& options, std::size_t jobs) const;
+    [[nodiscard]] PushOptions with_own_queue(PushOptions options) const {
+        if (options.queue.empty()) options.queue = queue;
+        return options;
+    }
+    [[nodiscard]] Inserts::Settings check(const PushOptions& options, std::size_t jobs) const;
     [[nodiscard]] std::function<void()> wake_callback(const std::string& woken) const;
 
     // Returns send(options), called inside the middleware if there is any.
-    using Send = std::function<std::vector<Id>(const PushOptions&)>;
-    std::vector<Id> publish(std::size_t count, const PushOptions& options, const Send& send) const;
+    using Send = std::function<PushResults(const PushOptions&)>;
+    PushResults publish(const Jobs& jobs, const PushOptions& options, const Send& send) const;
     void call_middleware(std::size_t index, PublishCall& call, const Middleware::Next& last) const;
 
     // A publisher may outlive its broker, and middleware may own a publisher.
@@ -99,13 +72,12 @@ std::shared_ptr<db::Database> PublisherCore::State::open() const {
         {ErrorCode::closed, "the publisher's broker was destroyed; nothing was written"});
 }
 
-Inserts::Settings PublisherCore::State::check(
-    std::string_view to, const PushOptions& options, std::size_t jobs) const {
-    process.check("publisher");
+Inserts::Settings PublisherCore::State::check(const PushOptions& options, std::size_t jobs) const {
+    const auto& dialect = sql::dialect_for(open()->kind());
     try {
-        return checked_settings(sql::dialect_for(open()->kind()), table, to, options, jobs, *clock);
+        return checked_settings(dialect, table, options.queue, options, jobs, *clock);
     } catch (const Error& error) {
-        throw with_context(error);
+        throw with_context(error, options.queue);
     }
 }
 
@@ -124,22 +96,24 @@ void PublisherCore::State::call_middleware(
     });
 }
 
-std::vector<Id> PublisherCore::State::publish(
-    std::size_t count, const PushOptions& options, const Send& send) const {
-    if (middleware.empty() || count == 0) return send(options);
-    static_cast<void>(open()); // middleware is not called once its broker is gone
-    PublishCall call{table.name(), queue, count, table.has(Role::headers), options};
-    std::optional<std::vector<Id>> ids; // not call.ids, which middleware may change
+PushResults PublisherCore::State::publish(
+    const Jobs& jobs, const PushOptions& options, const Send& send) const {
+    if (middleware.empty()) return send(options);
+    const auto first = options_of(jobs.describe(0), options, table);
+    PublishCall call{
+        table.name(), first.queue, jobs.count, table.has(Role::headers),
+        are_alike(jobs) ? first : options};
+    std::optional<PushResults> results; // not call.ids, which middleware may change
     std::optional<Error> failure;
     call_middleware(0, call, [&] {
         try {
-            call.ids = ids.emplace(send(call.options));
+            call.ids = results.emplace(send(call.options)).ids;
         } catch (const Error& error) {
             failure = error;
             throw;
         }
     });
-    if (ids) return std::move(*ids);
+    if (results) return std::move(*results);
     // The details tell the caller whether the insert may have been committed after all.
     if (failure) throw Error(ErrorCode::publish, failure->text(), failure->details());
     throw with_context(
@@ -151,7 +125,7 @@ std::vector<Id> PublisherCore::State::publish(
 class PublisherCore::Push {
 public:
     Push(
-        State& state, const Destination& to, const EncodeJob& encode,
+        State& state, const SessionTarget& to, const EncodeJob& encode,
         std::vector<Inserts::Settings> settings)
         : state_(state),
           to_(to),
@@ -167,11 +141,12 @@ public:
             [this](const auto& read) { effects_ = state_.effects(inserts_.settings, read); });
     }
 
-    [[nodiscard]] std::vector<Id> plain(std::size_t count, const IdSink& sink);
-    [[nodiscard]] std::vector<PushResult> unique(
-        std::span<const std::string> keys, const UniqueOptions& options);
+    [[nodiscard]] PushResults plain(std::size_t count, const IdSink& sink);
+    [[nodiscard]] PushResults unique(std::span<const std::string> keys);
 
 private:
+    [[nodiscard]] const std::string& first_queue() const { return inserts_.settings.front().queue; }
+    [[nodiscard]] Error as_failure(const Error& error) const;
     void open_session();
     [[nodiscard]] PushEffects::Read schema_reader() const;
     void transact(const db::Database::Work& work, db::RunOptions limits);
@@ -183,7 +158,7 @@ private:
     void report_pushed(const std::string& queue, std::size_t count) const;
 
     State& state_;
-    const Destination& to_;
+    const SessionTarget& to_;
     const std::shared_ptr<db::Database> database_ = state_.open();
     // HandlerTransaction is the only implementation of TxState.
     db::HandlerTransaction* const handler_ = static_cast<db::HandlerTransaction*>(to_.tx);
@@ -198,13 +173,7 @@ private:
 };
 
 void PublisherCore::Push::open_session() {
-    if (to_.client != nullptr) session_ = db::wrap_client(*to_.client, database_->kind());
-    if (to_.session) {
-        db::check_library(to_.session->library, db::library_of(database_->kind()));
-        if (to_.session->handle == nullptr)
-            throw Error(ErrorCode::invalid_config, "the connection passed to push() is null");
-        session_ = database_->wrap_connection(to_.session->handle);
-    }
+    session_ = db::open_user_session(*database_, to_);
     if (session_) notifier_ = state_.notifier.lock();
     if (!notifier_) return;
     for (const auto& [queue, jobs] : queues_) {
@@ -284,7 +253,7 @@ void PublisherCore::Push::report_pushed(const std::string& queue, std::size_t co
     auto report = [weak = state_.observer, table = state_.table.name(), queue, count] {
         if (const auto observer = weak.lock())
             observer->on(
-                {.kind = Event::Kind::pushed,
+                {.type = Event::Type::pushed,
                  .subscription = queue.empty() ? table : queue,
                  .table = table,
                  .count = count});
@@ -295,8 +264,7 @@ void PublisherCore::Push::report_pushed(const std::string& queue, std::size_t co
         report();
 }
 
-std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink) try {
-    if (count == 0) return {};
+PushResults PublisherCore::Push::plain(std::size_t count, const IdSink& sink) try {
     if (state_.shards && jobs_with_keys() < std::ssize(inserts_.settings)) choose_node();
     std::vector<Id> ids;
     const IdSink collect = [&](std::size_t, const Id& id) { ids.push_back(id); };
@@ -319,9 +287,10 @@ std::vector<Id> PublisherCore::Push::plain(std::size_t count, const IdSink& sink
     wake();
     for (const auto& [queue, jobs] : queues_)
         report_pushed(queue, queues_.size() == 1 ? count : jobs);
-    return ids;
+    std::vector outcomes(ids.size(), PushOutcome::inserted);
+    return {std::move(ids), std::move(outcomes)};
 } catch (const Error& error) {
-    throw state_.as_failure(error);
+    throw as_failure(error);
 }
 
 PushEffects::Read PublisherCore::Push::schema_reader() const {
@@ -348,9 +317,7 @@ const UniqueTable& PublisherCore::Push::unique_table() {
     return state_.unique.value();
 }
 
-std::vector<PushResult> PublisherCore::Push::unique(
-    std::span<const std::string> keys, const UniqueOptions& options) try {
-    if (keys.empty()) return {};
+PushResults PublisherCore::Push::unique(std::span<const std::string> keys) try {
     open_session();
     const PushTransaction transaction{
         [&](const auto& work) {
@@ -358,37 +325,39 @@ std::vector<PushResult> PublisherCore::Push::unique(
         },
         handler_ != nullptr || session_,
         handler_ != nullptr || (session_ && session_->in_transaction()),
-        to_.session.has_value(),
+        to_.native.has_value(),
         effects_.get(),
         state_.transition_effects};
-    auto results = push_with_keys(*database_, unique_table(), transaction, inserts_, keys, options);
+    auto results = push_with_keys(*database_, unique_table(), transaction, inserts_, keys);
     std::map<PushOutcome, std::size_t> counts;
-    for (const auto& result : results) ++counts[result.outcome];
+    for (const auto outcome : results.outcomes) ++counts[outcome];
+    const auto policy = inserts_.settings.front().options.on_conflict.value_or(OnConflict::keep);
     // A claim may have passed over an existing job while the push had locked it.
-    if (counts.contains(PushOutcome::inserted) || options.on_conflict != OnConflict::keep) wake();
+    if (counts.contains(PushOutcome::inserted) || policy != OnConflict::keep) wake();
     for (const auto& [outcome, count] : counts) {
-        if (outcome != PushOutcome::duplicate) report_pushed(state_.queue, count);
+        if (outcome != PushOutcome::duplicate) report_pushed(first_queue(), count);
         if (const auto observer = state_.observer.lock())
             observer->on(
-                {.kind = Event::Kind::unique_push,
-                 .subscription = state_.queue.empty() ? state_.table.name() : state_.queue,
+                {.type = Event::Type::unique_push,
+                 .subscription = first_queue().empty() ? state_.table.name() : first_queue(),
                  .table = state_.table.name(),
                  .count = count,
                  .text = rowq::to_string(outcome)});
     }
     return results;
 } catch (const Error& error) {
-    throw state_.as_failure(error);
+    throw as_failure(error);
 }
 
-Error PublisherCore::State::as_failure(const Error& error) const {
+Error PublisherCore::Push::as_failure(const Error& error) const {
     const auto code = error.code() == ErrorCode::database ? ErrorCode::publish : error.code();
     const auto text =
         error.cause() == ErrorCause::missing_value
             ? "a NOT NULL column has no value; give the push a partition key (--partition-key) if the "
               "table is ordered by key, or else the column's value (PushOptions::columns, --column)"
             : error.text();
-    return with_context({code, "publishing failed: " + text, error.details()});
+    return state_.with_context(
+        {code, "publishing failed: " + text, error.details()}, first_queue());
 }
 
 std::function<void()> PublisherCore::State::wake_callback(const std::string& woken) const {
@@ -400,81 +369,59 @@ std::function<void()> PublisherCore::State::wake_callback(const std::string& wok
 
 PublisherCore::PublisherCore(
     Broker& broker, const Description& description, std::string_view queue, bool row_mode)
-    : state_(new State{
-          database_of(broker), clock_of(broker), notifier_of(broker), TableSpec(description),
-          std::string(queue), observer_of(broker)}) {
+    : state_(
+          new State{
+              database_of(broker), clock_of(broker), notifier_of(broker), TableSpec(description),
+              std::string(queue), observer_of(broker)},
+          [](State* last) {
+              std::unique_ptr<State> owned(last);
+              if (!owned->process.is_current()) db::leak_inherited(owned);
+          }) {
     for (const auto& one : middleware_of(broker)) state_->middleware.emplace_back(one);
     const TableSpec& table = state_->table;
     state_->effects = push_effects_of(broker)(table);
     state_->transition_effects = control::transition_effects_of(broker, table);
     if (table.sharded()) state_->shards = std::make_unique<query::ShardMap>(*state_->open(), table);
     try {
-        check_destination(table, queue, row_mode);
+        if (!queue.empty()) check_queue_name(table, queue);
+        check_destination(table, row_mode);
     } catch (const Error& error) {
         throw state_->with_context(error);
     }
 }
-PublisherCore::PublisherCore(PublisherCore&&) noexcept = default;
-PublisherCore& PublisherCore::operator=(PublisherCore&& other) noexcept {
-    PublisherCore previous(std::move(other));
-    state_.swap(previous.state_);
-    return *this;
-}
-PublisherCore::~PublisherCore() {
-    if (state_ && !state_->process.is_current()) db::leak_inherited(state_);
-}
 
-std::vector<Id> PublisherCore::push(
-    const Destination& to, std::size_t count, const EncodeJob& encode, const PushOptions& options,
-    const IdSink& sink, std::span<const JobOptions> each) {
-    return state_->publish(count, options, [&](const PushOptions& chosen) {
-        std::vector settings{state_->check(state_->queue, chosen, count)};
-        if (!each.empty()) settings.clear();
-        for (const auto& [own, queue] : each)
-            settings.push_back(state_->check(
-                queue.empty() ? state_->queue : queue, merged_options(own, chosen), 1));
-        return Push(*state_, to, encode, std::move(settings)).plain(count, sink);
+PushResults PublisherCore::push(
+    const SessionTarget& to, const Jobs& jobs, const PushOptions& options) const {
+    static_cast<void>(state_->open()); // middleware is not called once its broker is gone
+    if (jobs.count == 0) return {};
+    return state_->publish(jobs, state_->with_own_queue(options), [&](const PushOptions& chosen) {
+        PushPlan plan;
+        try {
+            plan = plan_push(jobs, chosen, state_->table);
+        } catch (const Error& error) {
+            throw state_->with_context(error, chosen.queue);
+        }
+        std::vector<Inserts::Settings> settings;
+        for (const auto& one : plan.options)
+            settings.push_back(state_->check(one, plan.options.size() == 1 ? jobs.count : 1));
+        Push push(*state_, to, jobs.encode, std::move(settings));
+        return plan.unique_keys.empty() ? push.plain(jobs.count, jobs.sink)
+                                        : push.unique(plan.unique_keys);
     });
-}
-
-std::vector<PushResult> PublisherCore::push_unique(
-    const Destination& to, std::span<const std::string> keys, const EncodeJob& encode,
-    const UniqueOptions& options) {
-    if (state_->table.sharded())
-        state_->reject(
-            "unique keys are not supported on a table with shards, because no index spans them: keep "
-            "unique jobs in a table that is not distributed");
-    for (const auto& key : keys) {
-        if (key.empty() || key.size() > sql::max_unique_key_bytes || !is_text_id(key))
-            state_->reject(
-                "a unique key must be 1 to 255 bytes of UTF-8 without zero bytes; hash a longer one");
-    }
-    if (options.window.count() < 0 || options.window > max_push_delay)
-        state_->reject("the window of a unique key must be between 0 and 100 years");
-    if (options.window.count() > 0 && options.on_conflict != OnConflict::keep)
-        state_->reject(
-            "a window drops jobs, which replace and follow never do: use the conflict policy keep");
-    std::vector<PushResult> results;
-    state_->publish(keys.size(), options.push, [&](const PushOptions& chosen) {
-        results = Push(*state_, to, encode, {state_->check(state_->queue, chosen, keys.size())})
-                      .unique(keys, options);
-        std::vector<Id> ids;
-        for (const auto& result : results) ids.push_back(result.id);
-        return ids;
-    });
-    return results;
 }
 
 void PublisherCore::wake() const {
     if (state_->process.is_current()) state_->wake_callback(state_->queue)();
 }
 
-InsertStatement PublisherCore::insert_statement(const PushOptions& options) const {
-    if (options.keep_result || options.job_group || options.after_job_group ||
+InsertStatement PublisherCore::insert_statement(
+    const PushOptions& given, const JobType* type) const {
+    const auto options = options_of({.type = type}, state_->with_own_queue(given), state_->table);
+    if (options.unique_key || options.keep_result || options.job_group || options.after_job_group ||
         !options.after.empty() || options.expires)
         state_->reject(
-            "one statement cannot push a job with a result, parents, a job group or a deadline: push it through a ClientSession");
-    const auto shape = state_->check(state_->queue, options, 1).columns.shape();
+            "one statement cannot push a job with a unique key, a result, parents, a job group or a deadline: push it through a ClientSession");
+    const auto shape = state_->check(options, 1).columns.shape();
     const auto& dialect = sql::dialect_for(state_->open()->kind());
     InsertStatement text{
         dialect.with_native_placeholders(

@@ -12,6 +12,8 @@ namespace {
     throw Error(ErrorCode::invalid_config, text);
 }
 
+} // namespace
+
 void check_queue_name(const TableSpec& table, std::string_view queue) {
     if (table.has(Role::queue) && queue.empty())
         reject_push("the table has a queue column: specify the queue to publish to");
@@ -19,10 +21,7 @@ void check_queue_name(const TableSpec& table, std::string_view queue) {
         reject_push("the table has no queue column: omit the queue name");
 }
 
-} // namespace
-
-void check_destination(const TableSpec& table, std::string_view queue, bool row_mode) {
-    check_queue_name(table, queue);
+void check_destination(const TableSpec& table, bool row_mode) {
     if (row_mode && table.sharded() && table.keyed())
         reject_push(
             "row mode cannot publish partition keys to a table with shards: describe a payload "

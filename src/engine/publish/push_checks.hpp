@@ -9,8 +9,9 @@ namespace rowq::detail {
 // The longest delay of a push, 100 years, so that due times fit in databases and clocks.
 inline constexpr std::chrono::hours max_push_delay(24 * 36'525);
 
-// Checks that jobs can be inserted into this queue, whatever their options are.
-void check_destination(const TableSpec& table, std::string_view queue, bool row_mode);
+// Checks that jobs can be inserted into this table, whatever their options are.
+void check_destination(const TableSpec& table, bool row_mode);
+void check_queue_name(const TableSpec& table, std::string_view queue);
 
 // Checks the options that `jobs` jobs share. The result refers to `table`.
 [[nodiscard]] Inserts::Settings checked_settings(

@@ -26,15 +26,14 @@ class UniquePush {
 public:
     UniquePush(
         db::Database& database, const UniqueTable& table, const PushTransaction& transaction,
-        Inserts& inserts, std::span<const std::string> keys, const UniqueOptions& options)
+        Inserts& inserts, std::span<const std::string> keys)
         : database_(database),
           table_(table),
           transaction_(transaction),
           inserts_(inserts),
-          keys_(keys),
-          options_(options) {}
+          keys_(keys) {}
 
-    [[nodiscard]] std::vector<PushResult> execute();
+    [[nodiscard]] PushResults execute();
 
 private:
     struct Entry {
@@ -67,25 +66,27 @@ private:
     const PushTransaction& transaction_;
     Inserts& inserts_;
     std::span<const std::string> keys_;
-    const UniqueOptions& options_;
+    const PushOptions& options_ = inserts_.settings.front().options; // the same for all jobs
+    const OnConflict policy_ = options_.on_conflict.value_or(OnConflict::keep);
+    const std::chrono::microseconds window_ =
+        options_.unique_window.value_or(std::chrono::microseconds(0));
     const sql::Capabilities can_ = inserts_.t.dialect.capabilities();
     const std::string& queue_ = inserts_.settings.front().queue;
-    const bool keeps_ = options_.on_conflict == OnConflict::keep;
-    const bool has_window_ = options_.window.count() > 0;
+    const bool keeps_ = policy_ == OnConflict::keep;
+    const bool has_window_ = window_.count() > 0;
     std::map<std::string_view, Entry> entries_;
     std::optional<ExistingJobs> existing_;
     claim::Effects effects_on_existing_;
     int lost_races_ = 0;
 };
 
-std::vector<PushResult> UniquePush::execute() {
+PushResults UniquePush::execute() {
     preflight::Features features;
     if (!keeps_) features.push_back(preflight::feature_of(table_.table.strategy()));
-    if (options_.on_conflict == OnConflict::follow)
-        features.push_back(preflight::feature::unique_follow);
+    if (policy_ == OnConflict::follow) features.push_back(preflight::feature::unique_follow);
     preflight::throw_errors(preflight::check_topology({.cluster = database_.cluster()}, features));
 
-    if (const auto result = try_single_insert()) return {*result};
+    if (const auto result = try_single_insert()) return {{result->id}, {result->outcome}};
     for (bool done = false; !done;) {
         try {
             transaction_.run([&](db::Transaction& in) { return work(in); });
@@ -97,11 +98,12 @@ std::vector<PushResult> UniquePush::execute() {
     if (keeps_ && keys_.size() > 1)
         *table_.had_duplicates = std::ranges::any_of(
             entries_, [](const auto& one) { return one.second.outcome == PushOutcome::duplicate; });
-    std::vector<PushResult> results;
+    PushResults results;
     for (const auto& key : keys_) {
         const Entry& entry = entries_.at(key);
-        const bool represents = entry.index == results.size();
-        results.push_back({entry.id.value(), represents ? entry.outcome : PushOutcome::duplicate});
+        const bool represents = entry.index == results.ids.size();
+        results.ids.push_back(entry.id.value());
+        results.outcomes.push_back(represents ? entry.outcome : PushOutcome::duplicate);
     }
     return results;
 }
@@ -112,7 +114,7 @@ std::optional<PushResult> UniquePush::try_single_insert() {
     if (keys_.size() > 1 || !keeps_ || writes_after_insert() ||
         (!can_.on_conflict && transaction_.is_callers))
         return {};
-    const ExistingJobs existing(database_, table_, transaction_, inserts_, options_.on_conflict);
+    const ExistingJobs existing(database_, table_, transaction_, inserts_, policy_);
     const std::array<std::string_view, 1> key{keys_.front()};
     auto find = query::bind(table_.find_one, {.queue = queue_});
     find.parameters[0] = keys_.front();
@@ -151,11 +153,10 @@ std::optional<PushResult> UniquePush::try_single_insert() {
 db::Results UniquePush::work(db::Transaction& in) {
     entries_.clear();
     effects_on_existing_.clear();
-    auto& existing =
-        existing_.emplace(database_, table_, transaction_, inserts_, options_.on_conflict);
+    auto& existing = existing_.emplace(database_, table_, transaction_, inserts_, policy_);
     for (std::size_t i = 0; i < keys_.size(); ++i) {
         auto& entry = entries_.try_emplace(keys_[i], Entry{i}).first->second;
-        if (options_.on_conflict == OnConflict::replace) entry.index = i;
+        if (policy_ == OnConflict::replace) entry.index = i;
     }
     if (can_.single_writer) in.run(std::array{query::bind(table_.jobs.take_write_lock, {})});
     if (has_window_) observe_windows(in);
@@ -182,7 +183,7 @@ db::Results UniquePush::work(db::Transaction& in) {
     }
     std::vector<db::Call> windows;
     const auto now = has_window_ ? existing.database_time(in) : Timestamp();
-    const std::int64_t end = (now + options_.window).time_since_epoch().count();
+    const std::int64_t end = (now + window_).time_since_epoch().count();
     for (const auto& [key, entry] : entries_) {
         if (has_window_ && entry.outcome != PushOutcome::duplicate)
             windows.push_back(db::make_call(
@@ -252,13 +253,13 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
     std::vector<db::Call> changes;
     std::vector<Inserts::KeyedRow> rows;
     std::map<lifecycle::Event, std::vector<control::StoredJob>> changed;
-    const auto group = inserts_.settings.front().options.job_group.value_or("");
+    const auto group = options_.job_group.value_or("");
     auto next = jobs.begin(); // sorted like the entries
     for (auto& [key, entry] : entries_) {
         const auto first = next;
         while (next != jobs.end() && next->key == key) ++next;
         if (entry.id) continue;
-        const auto decision = decide_conflict(options_.on_conflict, {first, next});
+        const auto decision = decide_conflict(policy_, {first, next});
         for (const auto* job : decision.set_aside)
             changes.push_back(query::bind(table_.jobs.set_aside, {.id = job->id}));
         for (const auto* job : decision.replaced) {
@@ -269,7 +270,7 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
             entry.outcome = PushOutcome::replaced;
         }
         if (const auto* kept = decision.kept) {
-            if (!keeps_ && kept->marker.expires_at && !inserts_.settings.front().options.expires)
+            if (!keeps_ && kept->marker.expires_at && !options_.expires)
                 changed[lifecycle::Event::absorb].push_back(
                     {kept->id, lifecycle::State::deferred, queue_, kept->marker});
             entry.id = kept->id;
@@ -389,11 +390,11 @@ UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read&
         may_read(sql::promises_table)};
 }
 
-std::vector<PushResult> push_with_keys(
+PushResults push_with_keys(
     db::Database& database, const UniqueTable& table, const PushTransaction& transaction,
-    Inserts& inserts, std::span<const std::string> keys, const UniqueOptions& options) {
+    Inserts& inserts, std::span<const std::string> keys) {
     inserts.catalog = &table.catalog;
-    return UniquePush(database, table, transaction, inserts, keys, options).execute();
+    return UniquePush(database, table, transaction, inserts, keys).execute();
 }
 
 } // namespace rowq::detail

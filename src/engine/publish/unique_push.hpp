@@ -40,8 +40,8 @@ struct PushTransaction {
     const control::TransitionEffects& transition_effects; // for the jobs that it replaces
 };
 
-[[nodiscard]] std::vector<PushResult> push_with_keys(
+[[nodiscard]] PushResults push_with_keys(
     db::Database& database, const UniqueTable& table, const PushTransaction& transaction,
-    Inserts& inserts, std::span<const std::string> keys, const UniqueOptions& options);
+    Inserts& inserts, std::span<const std::string> keys);
 
 } // namespace rowq::detail

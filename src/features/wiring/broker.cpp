@@ -1,5 +1,6 @@
 // Implements rowq::Broker by forwarding to BrokerCore, and plugs in what is built on the core.
 #include "engine/broker/broker_core.hpp"
+#include "engine/publish/push_plan.hpp"
 #include "features/workflow/effects.hpp"
 #include "features/workflow/workflow.hpp"
 #include "foundation/runtime/deadline.hpp"
@@ -7,6 +8,10 @@
 
 #include <rowq/broker.hpp>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <set>
 #include <utility>
 
 namespace rowq {
@@ -16,6 +21,34 @@ namespace {
 detail::BrokerCore& owned_core(detail::BrokerCore& core) {
     core.process().check("broker");
     return core;
+}
+
+// The queue that the types of the handlers declare. Empty if they declare none.
+std::string declared_queue(const detail::Handler& handler, const detail::TableSpec& table) {
+    std::set<std::string> queues;
+    if (handler.type != nullptr) queues.insert(queue_of(*handler.type, table));
+    for (const auto& kind : handler.kinds) {
+        if (kind.type != nullptr) queues.insert(queue_of(*kind.type, table));
+    }
+    if (queues.size() > 1)
+        throw Error(
+            ErrorCode::invalid_config,
+            fmt::format(
+                "the handlers' types declare the queues {}, but a subscription reads one: subscribe "
+                "once for each queue, with the handlers of that queue",
+                fmt::join(queues, " and ")))
+            .at(table.name(), "");
+    return queues.empty() ? "" : *queues.begin();
+}
+
+Subscription add_subscription(
+    detail::BrokerCore& core, detail::TableSpec table, std::string queue, bool row_mode,
+    detail::Handler handler) {
+    auto options = std::make_shared<detail::SubscriptionOptions>();
+    if (handler.type != nullptr) apply_job_type(*handler.type, *options);
+    owned_core(core).add(
+        {std::move(table), std::move(queue), row_mode, std::move(handler), options});
+    return detail::Access::make<Subscription>(std::move(options));
 }
 
 } // namespace
@@ -44,6 +77,24 @@ void Broker::schedule(const AnyTable& table, const Schedule& schedule) {
     owned_core(*core_).declare(detail::TableSpec(detail::Access::description(table)), schedule);
 }
 
+void Broker::schedule(const AnyTable& table, const Schedule& schedule, const AnyJob& job) {
+    if (!schedule.kind.empty() || !schedule.payload.empty())
+        throw Error(
+            ErrorCode::invalid_config,
+            "the job gives the schedule its kind and its payload: leave both out")
+            .at(table.name(), "");
+    const detail::TableSpec described(detail::Access::description(table));
+    detail::check_payload(described, job.payload());
+    const JobType& type = job.type();
+    Schedule filled = schedule;
+    filled.kind = type.kind;
+    filled.payload = detail::payload_bytes(job.payload());
+    if (filled.queue.empty()) filled.queue = queue_of(type, described);
+    if (!filled.priority) filled.priority = type.priority;
+    if (!filled.expires) filled.expires = type.expires;
+    owned_core(*core_).declare(described, filled);
+}
+
 void Broker::limit(const AnyTable& table, const Limit& limit) {
     owned_core(*core_).declare(detail::TableSpec(detail::Access::description(table)), limit);
 }
@@ -61,30 +112,44 @@ void Broker::abort_database_calls() {
 void Broker::request_stop() noexcept {
     if (core_->process().is_current()) core_->request_stop();
 }
-std::uint64_t Broker::conflicts() const noexcept { return core_->database()->conflicts(); }
 Health Broker::health() const { return owned_core(*core_).health(); }
 void Broker::wake(std::string_view table, std::string_view queue) {
     if (core_->process().is_current()) core_->wake(table, queue);
 }
 
 Subscription Broker::add(
-    const detail::Description& table, std::string queue, bool row_mode, detail::Handler handler) {
-    auto options = std::make_shared<detail::SubscriptionOptions>();
-    owned_core(*core_).add(
-        {detail::TableSpec(table), std::move(queue), row_mode, std::move(handler), options});
-    return detail::Access::make<Subscription>(std::move(options));
+    const detail::Description& description, std::string queue, bool row_mode,
+    detail::Handler handler) {
+    detail::TableSpec table(description);
+    if (queue.empty()) queue = declared_queue(handler, table);
+    return add_subscription(
+        *core_, std::move(table), std::move(queue), row_mode, std::move(handler));
 }
 
 Subscription Broker::add_all_fifo_groups(
     const detail::Description& description, bool row_mode, detail::Handler handler) {
-    auto options = std::make_shared<detail::SubscriptionOptions>();
     detail::TableSpec table(description);
     table.read_all_fifo_groups();
-    owned_core(*core_).add({std::move(table), {}, row_mode, std::move(handler), options});
-    return detail::Access::make<Subscription>(std::move(options));
+    return add_subscription(*core_, std::move(table), {}, row_mode, std::move(handler));
 }
 
 namespace detail {
+void apply_job_type(const JobType& type, JobOptions& options) {
+    using namespace std::chrono_literals;
+    options.max_attempts = type.max_attempts;
+    options.timeout = type.timeout;
+    if (type.backoff || type.max_backoff)
+        options.backoff = {type.backoff.value_or(1s), type.max_backoff.value_or(24h)};
+}
+void reject_late_option() {
+    throw Error(
+        ErrorCode::closed,
+        "the change would have no effect: set the options of a subscription before start(), and "
+        "complete a rowq::Kinds before subscribe()");
+}
+std::function<Health()> health_reader(const Broker& broker) {
+    return [source = Access::core(broker).health_source()] { return source->read(); };
+}
 std::weak_ptr<db::Database> database_of(Broker& broker) {
     return owned_core(detail::Access::core(broker)).database();
 }

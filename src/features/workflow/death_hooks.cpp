@@ -20,7 +20,7 @@ constexpr std::string_view death_header = "rowq_death";
 std::string encode_death(const Death& death) {
     const auto id = rowq::to_string(death.id);
     return join_json_object(
-        {{"id", std::holds_alternative<std::string>(death.id) ? quote_json(id) : id},
+        {{"id", death.id.is_integer() ? id : quote_json(id)},
          {"kind", quote_json(death.kind)},
          {"queue", quote_json(death.queue)},
          {"state", quote_json(rowq::to_string(death.state))},

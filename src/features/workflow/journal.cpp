@@ -1,6 +1,6 @@
 #include "features/workflow/journal.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

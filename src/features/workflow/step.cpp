@@ -152,7 +152,7 @@ void OpenSteps::fail(std::size_t index, const StepFailed& failure, Outcome outco
 
 void OpenSteps::store_failure(Record& step, const StepFailed& failure, Outcome outcome) {
     const auto job = run().recorder.job();
-    const bool is_snooze = outcome.kind() == Outcome::Kind::snooze;
+    const bool is_snooze = outcome.type() == Outcome::Type::snooze;
     auto failed = step;
     if (!is_snooze) {
         ++failed.failed_attempts;

@@ -7,6 +7,8 @@
 #include "features/workflow/call.hpp"
 #include "foundation/base/backoff.hpp"
 
+#include <rowq/internal/step_call.hpp>
+
 namespace rowq::detail::workflow {
 
 // Implements rowq::StepCall, whose comments apply.

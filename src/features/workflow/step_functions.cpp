@@ -24,32 +24,6 @@ private:
     const Run* outer_;
 };
 
-void fail_with_current_exception(OpenSteps& steps, std::size_t index) {
-    const auto fail = [&](std::string message, std::string trace, Outcome outcome) {
-        const StepFailed::Contents contents{
-            .message = std::move(message), .trace = std::move(trace)};
-        steps.fail(index, StepFailed(contents), outcome);
-    };
-    try {
-        throw;
-    } catch (const UnencodableValue& error) {
-        steps.run().recorder.kill_job(fmt::format(
-            "the value of step \"{}\" cannot be stored: {}", steps.record(index).label(),
-            error.reason));
-    } catch (const StepFailed& failure) {
-        steps.fail(index, failure, dead_letter());
-    } catch (const JobFailure& failure) {
-        const auto& more = failure.details();
-        fail(
-            failure.what(), more.empty() ? "" : fmt::format("{}: {}", failure.what(), more),
-            failure.outcome().value_or(retry()));
-    } catch (const std::exception& error) {
-        fail(error.what(), "", retry());
-    } catch (...) {
-        fail("it threw an exception that is not a std::exception", "", retry());
-    }
-}
-
 // Commits, unless another worker has stored the step. The step's row is inserted last, so that a frozen worker
 // does not hold up its successor. If the job's row is still unfinished after that, retention cannot have deleted
 // an earlier row of the step, and so the writes commit exactly once.
@@ -116,7 +90,7 @@ void attempt_with_tx(OpenSteps& steps, std::size_t index, const StepBody& body) 
             db::retry_on_conflict(nullptr, [&] { try_with_tx(steps, index, body, is_in_body); });
         } catch (...) {
             if (!is_in_body) throw;
-            fail_with_current_exception(steps, index);
+            fail_step(steps, index, std::current_exception());
         }
     });
 }
@@ -133,6 +107,32 @@ void roll_back(StepConnection& connection) noexcept try { connection.rollback();
 }
 
 } // namespace
+
+void fail_step(OpenSteps& steps, std::size_t index, const std::exception_ptr& thrown) {
+    const auto fail = [&](std::string message, std::string trace, Outcome outcome) {
+        const StepFailed::Contents contents{
+            .message = std::move(message), .trace = std::move(trace)};
+        steps.fail(index, StepFailed(contents), outcome);
+    };
+    try {
+        std::rethrow_exception(thrown);
+    } catch (const UnencodableValue& error) {
+        steps.run().recorder.kill_job(fmt::format(
+            "the value of step \"{}\" cannot be stored: {}", steps.record(index).label(),
+            error.reason));
+    } catch (const StepFailed& failure) {
+        steps.fail(index, failure, dead_letter());
+    } catch (const JobFailure& failure) {
+        const auto& more = failure.details();
+        fail(
+            failure.what(), more.empty() ? "" : fmt::format("{}: {}", failure.what(), more),
+            failure.outcome().value_or(retry()));
+    } catch (const std::exception& error) {
+        fail(error.what(), "", retry());
+    } catch (...) {
+        fail("it threw an exception that is not a std::exception", "", retry());
+    }
+}
 
 void attempt_steps(
     OpenSteps& steps, std::span<const StepBody* const> bodies, std::size_t concurrency) {
@@ -166,7 +166,7 @@ void attempt_step_on(
         may_commit ? connection.commit() : roll_back(connection);
     } catch (...) {
         roll_back(connection);
-        return fail_with_current_exception(step, 0);
+        return fail_step(step, 0, std::current_exception());
     }
     step.end_transaction();
 }

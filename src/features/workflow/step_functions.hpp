@@ -5,6 +5,9 @@
 
 namespace rowq::detail::workflow {
 
+// Stores the failure of a step whose function has thrown. Throws JobFailure if its value cannot be encoded.
+void fail_step(OpenSteps& steps, std::size_t index, const std::exception_ptr& thrown);
+
 // Attempts the steps that are due, on the calling thread and up to `concurrency - 1` others. Each function gets a Tx
 // of its own. `bodies` are in the order of the steps.
 void attempt_steps(

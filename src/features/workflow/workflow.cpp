@@ -11,7 +11,7 @@
 #include "storage/query/server_clock.hpp"
 #include "storage/sql/workflow/promises.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 
@@ -174,7 +174,7 @@ private:
 };
 
 // Null for a plain job. Workflows are the only attachments.
-Run* run_of(const Delivery& delivery) noexcept {
+Run* run_of(const Delivery& delivery) {
     const auto* job = dynamic_cast<const consume::Job*>(&Access::state(delivery));
     return job != nullptr ? static_cast<Run*>(job->attachment()) : nullptr;
 }
@@ -207,19 +207,17 @@ void poll_until(
     }
 }
 
-// The transaction of a change. Default: a new one.
-struct Within {
-    Tx* tx = nullptr;
-    ClientSession* client = nullptr;
-};
+bool is_of_application(const SessionTarget& within) noexcept {
+    return within.client != nullptr || within.native;
+}
 
-// Calls `work` in the transaction, and `wake` after its commit. After a client's commit, a worker does the waking.
+// Calls `work` in the transaction, and `wake` after its commit. After the application's commit, a worker does the waking.
 db::Results run_within(
-    Store& store, Within within, const std::function<void()>& wake,
+    Store& store, const SessionTarget& within, const std::function<void()>& wake,
     const db::Database::Work& work) {
     const auto database = store.database();
     if (within.tx != nullptr) {
-        auto& handler = static_cast<db::HandlerTransaction&>(Access::state(*within.tx));
+        auto& handler = static_cast<db::HandlerTransaction&>(*within.tx);
         handler.after_commit(wake);
         return handler.run(db::library_of(database->kind()), [&](db::Transaction& in) {
             const auto read = [&](const std::string& text) { return store.read(in, text); };
@@ -234,10 +232,11 @@ db::Results run_within(
         results = work(in);
         return in.finish({});
     };
-    if (within.client != nullptr) {
+    const auto session = db::open_user_session(*database, within);
+    if (session) {
         db::inspect_for_client(
             within.client, database->kind(), {}, [&](const auto& read) { store.statements(read); });
-        db::write_atomically(*db::wrap_client(*within.client, database->kind()), work_and_finish);
+        db::write_atomically(*session, work_and_finish);
     } else {
         store.statements();
         db::retry_on_conflict(*database, [&] {
@@ -245,13 +244,13 @@ db::Results run_within(
                 work_and_finish, {.use = db::Use::application, .idle = db::default_idle_timeout});
         });
     }
-    if (within.client == nullptr || !within.client->in_transaction()) wake();
+    if (!session || !session->in_transaction()) wake();
     return results;
 }
 
 // Changes the promise `changed`, and wakes its waiters.
 db::Results change_promise(
-    const std::shared_ptr<Store>& store, Within within, const std::string& changed,
+    const std::shared_ptr<Store>& store, const SessionTarget& within, const std::string& changed,
     const std::function<Effects(const sql::WorkflowSql&)>& changes) {
     return run_within(
         *store, within, [store, changed] { resolve_now(*store, {changed}); },
@@ -261,15 +260,15 @@ db::Results change_promise(
 }
 
 void send_signal_within(
-    const std::shared_ptr<Store>& store, Within within, const Id& job, std::string_view name,
-    std::string_view value) {
+    const std::shared_ptr<Store>& store, const SessionTarget& within, const Id& job,
+    std::string_view name, std::string_view value) {
     store->check_value("the signal's value", value);
     const auto wake = [store, signals = signal_owner(*store, rowq::to_string(job), name)] {
         resolve_now(*store, {signals});
     };
     run_within(*store, within, wake, [&](db::Transaction& in) {
         // An application's client cannot send a list of ids to a server.
-        const bool asks_broker = within.client != nullptr &&
+        const bool asks_broker = is_of_application(within) &&
                                  !store->statements().table().dialect.capabilities().single_writer;
         send_signal(*store, in, asks_broker ? nullptr : &in, job, name, value);
         return db::Results();
@@ -277,7 +276,7 @@ void send_signal_within(
 }
 
 bool send_event(
-    const std::shared_ptr<Store>& store, Within within, std::string_view name,
+    const std::shared_ptr<Store>& store, const SessionTarget& within, std::string_view name,
     std::string_view value, std::optional<std::chrono::milliseconds> chosen_keep) {
     const auto keep = chosen_keep.value_or(WorkflowClient::default_keep_event);
     store->check_name("an event", name);
@@ -295,24 +294,26 @@ bool send_event(
             event.check_at = event.changed_at + keep;
             event.ordinal = store->next_serial();
             Effects changes{Store::insert(sql.add_promises, event)};
-            if (within.client != nullptr)
+            if (is_of_application(within))
                 changes.push_back(store->bound(sql::select_promise(sql, event)));
             wake_waiters(*store, event.owner, changes);
             return changes;
         });
-    if (within.client == nullptr) return results.front().affected > 0;
+    if (!is_of_application(within)) return results.front().affected > 0;
     const auto stored = sql::WorkflowSql::read_promises(results[1]); // clients count no rows
     return !stored.empty() && stored.front().ordinal == event.ordinal;
 }
 
-void open_job_group(const std::shared_ptr<Store>& store, Within within, const std::string& name) {
+void open_job_group(
+    const std::shared_ptr<Store>& store, const SessionTarget& within, const std::string& name) {
     store->check_name("a job group", name);
     change_promise(store, within, owner::of(owner::job_group, name), [&](const auto&) {
         return Effects{store->open_job_group(name)};
     });
 }
 
-void close_job_group(const std::shared_ptr<Store>& store, Within within, const std::string& name) {
+void close_job_group(
+    const std::shared_ptr<Store>& store, const SessionTarget& within, const std::string& name) {
     store->check_name("a job group", name);
     const auto key = owner::of(owner::job_group, name);
     const auto results = change_promise(store, within, key, [&](const sql::WorkflowSql& sql) {
@@ -359,12 +360,12 @@ const std::string& JobResult::required_value() const {
                                        : fmt::format("is {}", to_string(state))));
 }
 
-bool Delivery::keeps_result() const noexcept {
+bool Delivery::keeps_result() const {
     const auto* run = detail::workflow::run_of(*this);
     return run != nullptr && run->keeps_result();
 }
 
-bool Delivery::requires_result() const noexcept {
+bool Delivery::requires_result() const {
     const auto* run = detail::workflow::run_of(*this);
     return run != nullptr && run->requires_result();
 }
@@ -477,6 +478,9 @@ void StepCall::finish(std::size_t index, std::string value) const {
 void StepCall::fail(std::size_t index, const StepFailed& failure, Outcome outcome) const {
     steps().fail(index, failure, outcome);
 }
+void StepCall::fail(std::size_t index, const std::exception_ptr& thrown) const {
+    steps().halt_on_exception([&] { fail_step(steps(), index, thrown); });
+}
 std::vector<StepResult> StepCall::end() {
     const StepCall last = std::move(*this);
     return last.steps().end();
@@ -557,14 +561,9 @@ bool WorkflowClient::send_event(
     return detail::workflow::send_event(store_, {}, name, value, keep);
 }
 bool WorkflowClient::send_event(
-    Tx& tx, std::string_view name, std::string_view value,
+    Session session, std::string_view name, std::string_view value,
     std::optional<std::chrono::milliseconds> keep) const {
-    return detail::workflow::send_event(store_, {.tx = &tx}, name, value, keep);
-}
-bool WorkflowClient::send_event(
-    ClientSession& session, std::string_view name, std::string_view value,
-    std::optional<std::chrono::milliseconds> keep) const {
-    return detail::workflow::send_event(store_, {.client = &session}, name, value, keep);
+    return detail::workflow::send_event(store_, detail::Access::target(session), name, value, keep);
 }
 
 void WorkflowClient::send_signal(
@@ -572,33 +571,23 @@ void WorkflowClient::send_signal(
     detail::workflow::send_signal_within(store_, {}, job, name, value);
 }
 void WorkflowClient::send_signal(
-    Tx& tx, const Id& job, std::string_view name, std::string_view value) const {
-    detail::workflow::send_signal_within(store_, {.tx = &tx}, job, name, value);
-}
-void WorkflowClient::send_signal(
-    ClientSession& session, const Id& job, std::string_view name, std::string_view value) const {
-    detail::workflow::send_signal_within(store_, {.client = &session}, job, name, value);
+    Session session, const Id& job, std::string_view name, std::string_view value) const {
+    detail::workflow::send_signal_within(store_, detail::Access::target(session), job, name, value);
 }
 
 void WorkflowClient::open_job_group(std::string_view name) const {
     detail::workflow::open_job_group(store_, {}, std::string(name));
 }
-void WorkflowClient::open_job_group(Tx& tx, std::string_view name) const {
-    detail::workflow::open_job_group(store_, {.tx = &tx}, std::string(name));
-}
-void WorkflowClient::open_job_group(ClientSession& session, std::string_view name) const {
-    detail::workflow::open_job_group(store_, {.client = &session}, std::string(name));
+void WorkflowClient::open_job_group(Session session, std::string_view name) const {
+    detail::workflow::open_job_group(store_, detail::Access::target(session), std::string(name));
 }
 
 void WorkflowClient::close_job_group(std::string_view name) const {
     detail::workflow::close_job_group(store_, {}, std::string(name));
 }
-void WorkflowClient::close_job_group(Tx& tx, std::string_view name) const {
-    detail::workflow::close_job_group(store_, {.tx = &tx}, std::string(name));
-}
 
-void WorkflowClient::close_job_group(ClientSession& session, std::string_view name) const {
-    detail::workflow::close_job_group(store_, {.client = &session}, std::string(name));
+void WorkflowClient::close_job_group(Session session, std::string_view name) const {
+    detail::workflow::close_job_group(store_, detail::Access::target(session), std::string(name));
 }
 
 JobGroupStatus WorkflowClient::job_group(

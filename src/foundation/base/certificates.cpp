@@ -1,4 +1,4 @@
-#include <rowq/certificates.hpp>
+#include <rowq/internal/certificates.hpp>
 
 #include <unistd.h>
 

@@ -1,6 +1,6 @@
 // Formats rowq::Error as one line: the message, its context and the server's error text.
 #include <rowq/error.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <array>
 #include <utility>

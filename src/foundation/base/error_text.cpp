@@ -1,6 +1,6 @@
 // Finds the line of an error that names its cause, and the words of that line that do not vary from
 // job to job. The text is untrusted, so the work is linear in its length.
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "foundation/base/value_conversions.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

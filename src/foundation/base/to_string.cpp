@@ -1,11 +1,10 @@
 // The text forms of the public enumerators, counts, ids and rates.
 #include <rowq/admin.hpp>
 #include <rowq/health.hpp>
-#include <rowq/isolation.hpp>
 #include <rowq/limit.hpp>
-#include <rowq/ordering.hpp>
 #include <rowq/outcome.hpp>
-#include <rowq/unique.hpp>
+#include <rowq/push_options.hpp>
+#include <rowq/table_options.hpp>
 #include <rowq/value.hpp>
 
 #include <fmt/format.h>
@@ -32,7 +31,7 @@ std::string_view enum_name(auto value, const auto& names) noexcept {
 
 } // namespace
 
-std::string_view to_string(Outcome::Kind kind) noexcept {
+std::string_view to_string(Outcome::Type kind) noexcept {
     return enum_name(
         kind,
         std::array{"ack"sv, "drop"sv, "retry"sv, "retry_after"sv, "dead_letter"sv, "snooze"sv});
@@ -93,8 +92,26 @@ std::string_view to_string(Isolation level) noexcept {
 }
 
 std::string to_string(const Id& id) {
-    if (const auto* number = std::get_if<std::int64_t>(&id)) return std::to_string(*number);
-    return std::get<std::string>(id);
+    return id.is_integer() ? std::to_string(id.integer()) : std::get<std::string>(id.to_value());
+}
+
+Value Id::to_value() const {
+    return std::visit([](const auto& id) { return Value(id); }, value_);
+}
+
+void Id::reject_as_integer() const {
+    throw Error(
+        ErrorCode::invalid_config,
+        "the id is text, not an integer: call rowq::to_string() instead");
+}
+
+std::string to_string(const Outcome& outcome) {
+    if (outcome.waits()) return "waiting";
+    const auto type = outcome.type();
+    if (type != Outcome::Type::retry_after && type != Outcome::Type::snooze)
+        return std::string(to_string(type));
+    return fmt::format(
+        "{}({}s)", to_string(type), std::chrono::duration<double>(outcome.delay()).count());
 }
 
 std::int64_t Rate::effective_burst() const noexcept {

@@ -1,7 +1,7 @@
 // Driver-independent conversions of column values.
 #pragma once
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 #include <rowq/value.hpp>
 
 #include <algorithm>

@@ -3,9 +3,8 @@
 
 #include "model/table/attempt_limits.hpp"
 
-#include <rowq/claim_strategy.hpp>
 #include <rowq/detail/description.hpp>
-#include <rowq/time_format.hpp>
+#include <rowq/table_options.hpp>
 #include <rowq/value.hpp>
 
 #include <chrono>

@@ -9,7 +9,7 @@
 #include "storage/sql/workflow/waits.hpp"
 #include "storage/sql/workflow/workflow_queries.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <map>
 #include <set>

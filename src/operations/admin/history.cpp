@@ -6,8 +6,8 @@
 #include "operations/admin/job_tables.hpp"
 #include "operations/admin/workflows.hpp"
 
-#include <rowq/text.hpp>
-#include <rowq/text_publisher.hpp>
+#include <rowq/internal/text.hpp>
+#include <rowq/internal/text_publisher.hpp>
 
 #include <fmt/format.h>
 
@@ -274,8 +274,7 @@ PushResult push_again(Broker& broker, const AnyTable& table, const RunRecord& ru
     if (run.headers != "{}") options.headers = run.headers;
     const TextPublisher publisher(broker, table, run.queue);
     const auto payload = [&](std::size_t) { return run.payload; };
-    if (run.unique_key)
-        return publisher.push_unique({&*run.unique_key, 1}, payload, {.push = options}).front();
+    if (run.unique_key) return publisher.push_unique({&*run.unique_key, 1}, payload, options).at(0);
     PushResult result;
     publisher.push(1, payload, options, [&](std::size_t, const Id& id) { result.id = id; });
     return result;

@@ -11,10 +11,10 @@
 #include "storage/sql/schema/recommended_indexes.hpp"
 
 #include <rowq/broker.hpp>
-#include <rowq/database.hpp>
 #include <rowq/error.hpp>
-#include <rowq/standard_table.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/database.hpp>
+#include <rowq/internal/table_setup.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 
@@ -47,6 +47,15 @@ sql::InitOptions check_created(db::Database& database, const sql::InitOptions& o
             std::ranges::count(existing.omitted_roles, column.role) == 0)
             difference = fmt::format("it has no column {}", column.name);
     }
+    // SQLite cannot change the type of a column, and stores any bytes in a TEXT column too.
+    if (database.kind() == db::Kind::sqlite) existing.binary_payload |= options.binary_payload;
+    if (options.binary_payload && !existing.binary_payload)
+        throw Error(
+            ErrorCode::schema,
+            fmt::format(
+                "{} already exists with a payload column of text: choose another table name, or "
+                "convert the column as docs/guides/payloads.md shows",
+                options.table));
     if (options.sharded && !existing.sharded) difference = "it is not a distributed table";
     if (options.strategy != ClaimStrategy::lease && has("locked_until"))
         difference = "it has a locked_until column, which selects the lease strategy";
@@ -173,6 +182,7 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
         .lock_key = options.lock_key,
         .notify_trigger = options.trigger,
         .done_jobs = options.done_jobs,
+        .binary_payload = options.binary_payload,
         .order = options.order,
         .key_index = options.key_index,
         .sharded = options.distributed,
@@ -185,7 +195,7 @@ Table<void> table_of(const detail::sql::InitOptions& options) {
 
 void warn_about_table(Broker& broker, std::string_view table, std::string_view text) {
     if (const auto observer = detail::observer_of(broker).lock())
-        observer->on({.kind = Event::Kind::warning, .table = table, .text = text});
+        observer->on({.type = Event::Type::warning, .table = table, .text = text});
 }
 
 // New tables get the database's default privileges, which may open them to everyone.
@@ -217,9 +227,8 @@ void refuse_published_tables(detail::control::Schema schema, bool with_job_table
 }
 
 // Returns the options that describe the table as it is.
-detail::sql::InitOptions set_up_table(
-    Broker& broker, const StandardTableOptions& options, std::chrono::milliseconds lock_timeout,
-    bool upgrades) {
+detail::sql::InitOptions set_up_table(Broker& broker, const StandardTableOptions& options) {
+    const auto lock_timeout = options.lock_timeout;
     const auto wanted = to_init_options(options);
     static_cast<void>(detail::sql::init_description(wanted)); // validates before connecting
     const auto database = detail::database_of(broker).lock();
@@ -230,12 +239,12 @@ detail::sql::InitOptions set_up_table(
         refuse_published_tables(control_schema(broker, options.name, lock_timeout), true);
     // Even DDL that changes nothing needs privileges, and on PostgreSQL it blocks writers.
     const bool is_new =
-        (upgrades || !detail::admin::is_initialized(*database, wanted, lock_timeout)) &&
+        (options.upgrade || !detail::admin::is_initialized(*database, wanted, lock_timeout)) &&
         detail::admin::init(*database, wanted, lock_timeout);
     const auto result = detail::admin::finish_init(*database, wanted, is_new, lock_timeout);
     if (!result.warning.empty()) warn_about_table(broker, options.name, result.warning);
     warn_about_setup(broker, options.name);
-    if (is_new || !(upgrades || options.key_index)) return result.existing;
+    if (is_new || !(options.upgrade || options.key_index)) return result.existing;
     return detail::admin::upgrade_table(*database, wanted, lock_timeout);
 }
 
@@ -245,14 +254,8 @@ Table<void> standard_table(const StandardTableOptions& options) {
     return table_of(to_init_options(options));
 }
 
-Table<void> create_standard_table(
-    Broker& broker, const StandardTableOptions& options, std::chrono::milliseconds lock_timeout) {
-    return table_of(set_up_table(broker, options, lock_timeout, false));
-}
-
-void init_standard_table(
-    Broker& broker, const StandardTableOptions& options, std::chrono::milliseconds lock_timeout) {
-    set_up_table(broker, options, lock_timeout, true);
+Table<void> create_standard_table(Broker& broker, const StandardTableOptions& options) {
+    return table_of(set_up_table(broker, options));
 }
 
 StandardTableSql standard_table_sql(Broker& broker, const StandardTableOptions& options) {

@@ -245,10 +245,7 @@ private:
         const auto last = first + std::min<std::ptrdiff_t>(step.ids.end() - first, min_rows);
         JobFilter some = filter_;
         some.ids.assign(first, last);
-        const auto after = [&](const Id& id) {
-            return PageCursor{
-                position.step, {std::visit([](const auto& key) { return Value(key); }, id)}};
-        };
+        const auto after = [&](const Id& id) { return PageCursor{position.step, {id.to_value()}}; };
         auto jobs = read_job_infos(tables_, *step.view, some, 0);
         keep_error_group(*step.view, jobs, [](const auto& job) { return job.second.id; });
         for (const auto& [id, job] : jobs) found_.push_back({after(id), id, job.state});

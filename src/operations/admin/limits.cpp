@@ -6,7 +6,7 @@
 #include "engine/control/shared_state.hpp"
 #include "operations/admin/job_tables.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

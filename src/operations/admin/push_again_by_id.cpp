@@ -1,7 +1,7 @@
 // Chooses the record from which a job is pushed again, for the CLI, the dashboard and Python alike.
 #include <rowq/admin.hpp>
 #include <rowq/error.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

@@ -19,10 +19,10 @@ public:
     explicit AttemptObserver(BrokerCore& core) : core_(core), next_(core.observer()) {}
 
     void on(const Event& event) noexcept override {
-        using enum Event::Kind;
-        if (event.kind == idle) found_nothing = true;
-        if (event.kind == settled) outcome = event.outcome;
-        if ((event.kind == started || event.kind == failed) && !taken.exchange(true))
+        using enum Event::Type;
+        if (event.type == idle) found_nothing = true;
+        if (event.type == settled) outcome = event.outcome;
+        if ((event.type == started || event.type == failed) && !taken.exchange(true))
             core_.consumers().front()->set_suspended(true);
         next_->on(event);
     }
@@ -166,7 +166,7 @@ private:
         if (std::exchange(has_reported_, true)) return;
         const auto text =
             fmt::format("waiting for job {}. {}", rowq::to_string(id_), reason.message);
-        observer_->on({.kind = Event::Kind::warning, .job_id = &id_, .text = text});
+        observer_->on({.type = Event::Type::warning, .job_id = &id_, .text = text});
     }
 
     [[nodiscard]] bool is_stopped_within(std::chrono::milliseconds time) const {

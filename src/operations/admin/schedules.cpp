@@ -6,7 +6,7 @@
 #include "foundation/base/value_conversions.hpp"
 #include "operations/admin/job_tables.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

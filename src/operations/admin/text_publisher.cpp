@@ -2,8 +2,8 @@
 #include "engine/publish/push_target.hpp"
 #include "operations/admin/source.hpp"
 
+#include <rowq/internal/text_publisher.hpp>
 #include <rowq/publisher.hpp>
-#include <rowq/text_publisher.hpp>
 
 namespace rowq::detail::admin { namespace {
 
@@ -41,16 +41,17 @@ void TextPublisher::push(
     detail::admin::push_text(
         *broker_, detail::Access::description(table_), queue_, count, jobs, options,
         [&](detail::PublisherCore& core, const auto& encode) {
-            core.push({}, count, encode, options, ids);
+            core.push({}, {.count = count, .encode = encode, .sink = ids}, options);
         });
 }
 
-std::vector<PushResult> TextPublisher::push_unique(
-    std::span<const std::string> keys, const Source& jobs, UniqueOptions options) const {
+PushResults TextPublisher::push_unique(
+    std::span<const std::string> keys, const Source& jobs, PushOptions options) const {
     return detail::admin::push_text(
-        *broker_, detail::Access::description(table_), queue_, keys.size(), jobs, options.push,
+        *broker_, detail::Access::description(table_), queue_, keys.size(), jobs, options,
         [&](detail::PublisherCore& core, const auto& encode) {
-            return core.push_unique({}, keys, encode, options);
+            return core.push(
+                {}, {.count = keys.size(), .encode = encode, .unique_keys = keys}, options);
         });
 }
 

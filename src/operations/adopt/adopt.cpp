@@ -6,8 +6,8 @@
 #include "storage/sql/schema/column_types.hpp"
 #include "storage/sql/schema/recommended_indexes.hpp"
 
-#include <rowq/adopt.hpp>
 #include <rowq/config.hpp>
+#include <rowq/internal/adopt.hpp>
 
 #include <algorithm>
 

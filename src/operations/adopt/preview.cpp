@@ -6,8 +6,8 @@
 #include "storage/sql/claims/settlement.hpp"
 #include "storage/sql/schema/table_survey.hpp"
 
-#include <rowq/adopt.hpp>
 #include <rowq/broker.hpp>
+#include <rowq/internal/adopt.hpp>
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "operations/adopt/proposal.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

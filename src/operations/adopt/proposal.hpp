@@ -1,7 +1,7 @@
 // The table description that `rowq adopt` proposes, and its TOML and C++ forms.
 #pragma once
 
-#include <rowq/adopt.hpp>
+#include <rowq/internal/adopt.hpp>
 
 #include <nlohmann/json.hpp>
 

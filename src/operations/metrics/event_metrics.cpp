@@ -35,7 +35,7 @@ namespace rowq::detail::metrics {
 namespace {
 
 struct CountedEvent {
-    Event::Kind kind;
+    Event::Type type;
     MetricName metric;
 };
 
@@ -43,35 +43,35 @@ constexpr MetricName errors_metric{
     "rowq_errors_total", "Claims, renewals, settlements and other database calls that failed."};
 
 constexpr std::array counted_events{
-    CountedEvent{Event::Kind::started, {"rowq_jobs_started_total", "Jobs whose handler started."}},
+    CountedEvent{Event::Type::started, {"rowq_jobs_started_total", "Jobs whose handler started."}},
     CountedEvent{
-        Event::Kind::failed,
+        Event::Type::failed,
         {"rowq_jobs_failed_total",
          "Jobs whose handler or step threw, or that exceeded max_attempts."}},
     CountedEvent{
-        Event::Kind::timed_out,
+        Event::Type::timed_out,
         {"rowq_jobs_timed_out_total", "Jobs that exceeded the subscription's timeout."}},
     CountedEvent{
-        Event::Kind::cancelled,
+        Event::Type::cancelled,
         {"rowq_jobs_cancelled_total", "Jobs in flight that an operator cancelled or deleted."}},
     CountedEvent{
-        Event::Kind::expired, {"rowq_jobs_expired_total", "Jobs that missed their deadline."}},
+        Event::Type::expired, {"rowq_jobs_expired_total", "Jobs that missed their deadline."}},
     CountedEvent{
-        Event::Kind::released,
+        Event::Type::released,
         {"rowq_jobs_released_total", "Jobs that went back to their queue without an outcome."}},
     CountedEvent{
-        Event::Kind::undecodable,
+        Event::Type::undecodable,
         {"rowq_jobs_undecodable_total", "Jobs that could not be decoded."}},
     CountedEvent{
-        Event::Kind::lost,
+        Event::Type::lost,
         {"rowq_leases_lost_total", "Jobs that lost their lease or lock and may run twice."}},
-    CountedEvent{Event::Kind::error, errors_metric}};
+    CountedEvent{Event::Type::error, errors_metric}};
 
 // Publishers choose the kinds, so a subscription may meet any number of them.
 constexpr std::size_t max_labelled_kinds = 50;
 constexpr std::string_view other_kinds = "(other)";
 
-constexpr std::size_t outcome_kinds = static_cast<std::size_t>(Outcome::Kind::snooze) + 1;
+constexpr std::size_t outcome_kinds = static_cast<std::size_t>(Outcome::Type::snooze) + 1;
 
 prometheus::Histogram::BucketBoundaries job_buckets() {
     return {0.001, 0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 900, 3'600};
@@ -94,14 +94,14 @@ public:
     }
 
     void record(const Event& event) {
-        if (event.kind == Event::Kind::claimed) observe(claim_, event.claim_time);
-        if (event.kind == Event::Kind::started) observe(wait_, event.wait_time);
-        if (event.kind == Event::Kind::settled && event.outcome) {
-            settled_.at(static_cast<std::size_t>(event.outcome->kind())).Increment();
+        if (event.type == Event::Type::claimed) observe(claim_, event.claim_time);
+        if (event.type == Event::Type::started) observe(wait_, event.wait_time);
+        if (event.type == Event::Type::settled && event.outcome) {
+            settled_.at(static_cast<std::size_t>(event.outcome->type())).Increment();
             observe(run_, event.run_time);
         }
         for (std::size_t i = 0; i < counted_events.size(); ++i) {
-            if (counted_events[i].kind == event.kind)
+            if (counted_events[i].type == event.type)
                 counts_[i].Increment(static_cast<double>(std::max<std::size_t>(event.count, 1)));
         }
     }
@@ -110,10 +110,10 @@ public:
         for (std::size_t i = 0; i < outcome_kinds; ++i)
             families.counter(
                 {"rowq_jobs_settled_total", "Outcomes that were committed."},
-                with_label(labels_, "outcome", to_string(static_cast<Outcome::Kind>(i))),
+                with_label(labels_, "outcome", to_string(static_cast<Outcome::Type>(i))),
                 settled_[i].Value());
         for (std::size_t i = 0; i < counted_events.size(); ++i) {
-            if (!has_kind_ || counted_events[i].kind != Event::Kind::error)
+            if (!has_kind_ || counted_events[i].type != Event::Type::error)
                 families.counter(counted_events[i].metric, labels_, counts_[i].Value());
         }
         families.histogram(
@@ -144,23 +144,23 @@ EventMetrics::~EventMetrics() = default;
 
 // Unique pushes get no queue label, because a process may push to any number of queues.
 void EventMetrics::record(const Event& event) {
-    if (event.kind == Event::Kind::unique_push)
+    if (event.type == Event::Type::unique_push)
         count_by_text(event, "");
-    else if (event.kind == Event::Kind::pushed)
+    else if (event.type == Event::Type::pushed)
         count_pushed(event);
-    else if (event.kind == Event::Kind::pruned)
+    else if (event.type == Event::Type::pruned)
         count_by_text(event, event.subscription);
     else if (!event.table.empty())
         series_of(
-            event.table, event.subscription, event.kind == Event::Kind::error ? "" : event.job_kind)
+            event.table, event.subscription, event.type == Event::Type::error ? "" : event.job_kind)
             .record(event);
-    else if (event.kind == Event::Kind::error)
+    else if (event.type == Event::Type::error)
         broker_errors_.Increment();
 }
 
 void EventMetrics::count_by_text(const Event& event, std::string_view queue) {
     const std::lock_guard lock(by_text_mutex_);
-    by_text_[{event.kind, label_value(event.table), label_value(queue), std::string(event.text)}] +=
+    by_text_[{event.type, label_value(event.table), label_value(queue), std::string(event.text)}] +=
         static_cast<double>(event.count);
 }
 
@@ -213,7 +213,7 @@ void EventMetrics::collect(Families& families) const {
     }
     for (const auto& [key, count] : by_text_) {
         const auto& [kind, table, queue, text] = key;
-        if (kind == Event::Kind::pruned)
+        if (kind == Event::Type::pruned)
             families.counter(
                 {"rowq_jobs_pruned_total", "Done and dead jobs that retention deleted."},
                 {{"table", table}, {"queue", queue}, {"state", text}}, count);

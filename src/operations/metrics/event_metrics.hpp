@@ -45,7 +45,7 @@ private:
 
     mutable std::mutex by_text_mutex_;
     // By kind, table, queue and Event::text.
-    std::map<std::tuple<Event::Kind, std::string, std::string, std::string>, double> by_text_;
+    std::map<std::tuple<Event::Type, std::string, std::string, std::string>, double> by_text_;
     ByName<ByName<double>> pushed_; // by table and queue; guarded by by_text_mutex_
 };
 

@@ -1,6 +1,6 @@
 #include "operations/metrics/families.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

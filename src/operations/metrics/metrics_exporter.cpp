@@ -263,26 +263,25 @@ struct MetricsExporter::State {
     }
 
     std::shared_ptr<const Metrics> metrics;
-    const Broker* broker = nullptr; // null, like `metrics`, if only tables are reported
+    std::function<Health()> read_health; // null, like `metrics`, if only tables are reported
     std::mutex mutex;
     std::map<std::string, WatchedTable> tables; // guarded by mutex; nothing is ever removed
 };
 
-MetricsExporter::MetricsExporter() : state_(std::make_unique<State>()) {}
+MetricsExporter::MetricsExporter() : state_(std::make_shared<State>()) {}
 
 MetricsExporter::MetricsExporter(std::shared_ptr<const Metrics> metrics, const Broker& broker)
     : MetricsExporter() {
     state_->metrics = std::move(metrics);
-    state_->broker = &broker;
+    state_->read_health = detail::health_reader(broker);
     if (!state_->metrics)
         throw Error(
             ErrorCode::invalid_config,
             "the exporter's metrics are null: pass the broker's observer");
 }
 
-MetricsExporter::~MetricsExporter() = default;
-
-void MetricsExporter::watch(Broker& reader, const AnyTable& table, const BacklogOptions& options) {
+void MetricsExporter::watch(
+    Broker& reader, const AnyTable& table, const BacklogOptions& options) const {
     const std::lock_guard lock(state_->mutex);
     if (!state_->tables.try_emplace(std::string(table.name()), reader, table, options).second)
         throw Error(
@@ -294,14 +293,14 @@ std::vector<prometheus::MetricFamily> MetricsExporter::collect() const {
     const auto tables = state_->watched();
     for (auto* const table : tables) table->refresh(); // all at once, so the waits overlap
     Families families;
-    const auto health = state_->broker != nullptr ? state_->broker->health() : Health();
-    if (state_->broker != nullptr) {
+    const auto health = state_->read_health ? state_->read_health() : Health();
+    if (state_->read_health) {
         state_->metrics->events_->collect(families);
         collect_health(health, families);
         families.counter(
             {"rowq_conflicts_total",
              "Statements retried after a deadlock or serialization failure."},
-            {}, static_cast<double>(state_->broker->conflicts()));
+            {}, static_cast<double>(health.conflicts));
     }
     for (auto* const table : tables) table->collect(health, families);
     return families.take();

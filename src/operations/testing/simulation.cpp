@@ -105,7 +105,7 @@ void Simulation::warn_about_server_clock(BrokerCore& broker) {
                   std::ranges::any_of(broker.consumers(), waits_for_limit);
     if (has_warned_)
         broker.observer()->on(
-            {.kind = Event::Kind::warning,
+            {.type = Event::Type::warning,
              .text = "schedules and limits follow the server's clock, which a test cannot move: "
                      "test them on SQLite"});
 }

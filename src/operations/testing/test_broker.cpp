@@ -2,26 +2,36 @@
 #include "foundation/runtime/deadline.hpp"
 #include "operations/testing/simulation.hpp"
 
+#include <rowq/admin.hpp>
 #include <rowq/testing.hpp>
 
 #include <algorithm>
+#include <limits>
 #include <mutex>
 #include <utility>
 
 namespace rowq {
 
+// The broker destroys its observer after it has closed its connections, so this is what keeps the database.
 class TestBroker::Recorder final : public Observer {
 public:
-    explicit Recorder(std::shared_ptr<Observer> next)
-        : next_(next ? std::move(next) : log_observer()) {}
+    Recorder(TestDatabase used, BrokerOptions given)
+        : database(std::move(used)),
+          options(std::move(given)),
+          next_(detail::Access::config(options).observer) {
+        if (!next_) next_ = log_observer();
+    }
+
+    const TestDatabase database;
+    const BrokerOptions options;
 
     void on(const Event& event) noexcept override {
         if (event.delivery != nullptr) {
             record_call(event);
         } else if (event.job_id != nullptr) {
-            if (event.kind == Event::Kind::settled)
+            if (event.type == Event::Type::settled)
                 change(event, [&](HandlerCall& call) { call.outcome = event.outcome; });
-            if (event.kind == Event::Kind::failed || event.kind == Event::Kind::undecodable)
+            if (event.type == Event::Type::failed || event.type == Event::Type::undecodable)
                 change(event, [&](HandlerCall& call) { call.error = event.text; });
         }
         next_->on(event);
@@ -45,7 +55,8 @@ private:
              .payload = content.payload,
              .columns = content.row,
              .outcome = {},
-             .error = {}});
+             .error = {},
+             .kind = content.kind});
     }
     template <class Change>
     void change(const Event& event, const Change& change) {
@@ -63,9 +74,7 @@ private:
 };
 
 TestBroker::TestBroker(const TestDatabase& database, BrokerOptions options)
-    : TestBroker(
-          database, options, std::make_shared<Recorder>(detail::Access::config(options).observer)) {
-}
+    : TestBroker(database, options, std::make_shared<Recorder>(database, options)) {}
 
 TestBroker::TestBroker(
     const TestDatabase& database, BrokerOptions options, std::shared_ptr<Recorder> recorder)
@@ -124,6 +133,45 @@ std::vector<HandlerCall> TestBroker::calls(std::string_view subscription) const 
     auto found = calls();
     std::erase_if(found, [&](const auto& call) { return call.subscription != subscription; });
     return found;
+}
+
+std::vector<QueuedJob<std::string>> TestBroker::queued_payloads(
+    const AnyTable& table, std::string_view kind) {
+    const Admin admin(*this, table);
+    JobQuery query{
+        .filter = {.kind = std::string(kind)},
+        .limit = 1'000,
+        .payload_bytes = std::numeric_limits<int>::max() / 2};
+    std::vector<QueuedJob<std::string>> jobs;
+    do {
+        auto page = admin.list(query);
+        for (auto& job : page.jobs) {
+            if (!job.id || !(is_queued(job.state) || job.state == JobState::running)) continue;
+            jobs.push_back({*job.id, std::move(job.payload).value_or(""), job.queue, job.due_at});
+        }
+        query.cursor = page.next_cursor;
+    } while (!query.cursor.empty());
+    std::ranges::sort(jobs, {}, &QueuedJob<std::string>::id);
+    return jobs;
+}
+
+TestBroker TestBroker::for_one_job() const {
+    if (member_->state() == Health::State::running)
+        throw Error(
+            ErrorCode::invalid_config,
+            "this broker is running, so its own workers could take the job: call run_handler() before "
+            "start(), wait_until_quiet() and advance()");
+    TestBroker single(recorder_->database, recorder_->options);
+    single.replay_after_steps(false);
+    return single;
+}
+
+HandlerCall TestBroker::run_once(const Id& job) {
+    run_job(job, WaitPolicy::nowait);
+    const auto made = calls();
+    if (made.empty())
+        throw Error(ErrorCode::not_found, "the job has ended without a call of its handler");
+    return made.front();
 }
 
 } // namespace rowq

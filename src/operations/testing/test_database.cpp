@@ -52,7 +52,7 @@ struct TestDatabase::State {
 
 TestDatabase::TestDatabase() : TestDatabase("sqlite:") {}
 
-TestDatabase::TestDatabase(std::string_view url) : state_(std::make_unique<State>()) {
+TestDatabase::TestDatabase(std::string_view url) : state_(std::make_shared<State>()) {
     const auto name = fmt::format("rowq_test_{:016x}", detail::runtime::random_number());
     state_->simulation = std::make_shared<detail::testing::Simulation>(name);
     if (db::scheme_of(url) == db::Scheme::sqlite) {
@@ -73,17 +73,14 @@ TestDatabase::TestDatabase(std::string_view url) : state_(std::make_unique<State
     state_->database = db::open_database(state_->url, {});
 }
 
-TestDatabase::~TestDatabase() = default;
-TestDatabase::TestDatabase(TestDatabase&&) noexcept = default;
-TestDatabase& TestDatabase::operator=(TestDatabase&&) noexcept = default;
-
 const std::string& TestDatabase::url() const noexcept { return state_->url; }
 
 const std::shared_ptr<detail::testing::Simulation>& TestDatabase::simulation() const noexcept {
     return state_->simulation;
 }
 
-detail::StatementResult TestDatabase::run_with(std::string sql, std::vector<Value> parameters) {
+detail::StatementResult TestDatabase::run_with(
+    std::string sql, std::vector<Value> parameters) const {
     return detail::testing::run_on(*state_->database, std::move(sql), std::move(parameters));
 }
 

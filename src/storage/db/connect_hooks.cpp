@@ -1,7 +1,7 @@
 #include "storage/db/connect_hooks.hpp"
 
+#include <rowq/internal/text.hpp>
 #include <rowq/new_connection.hpp>
-#include <rowq/text.hpp>
 
 #include <fmt/format.h>
 

@@ -7,7 +7,7 @@
 
 #include <rowq/detail/tx_state.hpp>
 #include <rowq/error.hpp>
-#include <rowq/isolation.hpp>
+#include <rowq/table_options.hpp>
 
 #include <chrono>
 #include <functional>

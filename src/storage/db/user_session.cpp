@@ -2,6 +2,7 @@
 
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/conflict_retry.hpp"
+#include "storage/db/database.hpp"
 
 #include <rowq/error.hpp>
 
@@ -101,8 +102,13 @@ std::string ClientUserSession::rewritten(const Call& call, std::vector<Value>& v
 
 } // namespace
 
-std::unique_ptr<UserSession> wrap_client(ClientSession& client, Kind kind) {
-    return std::make_unique<ClientUserSession>(client, kind);
+std::unique_ptr<UserSession> open_user_session(Database& database, const SessionTarget& target) {
+    if (target.client != nullptr)
+        return std::make_unique<ClientUserSession>(*target.client, database.kind());
+    if (!target.native) return nullptr;
+    check_library(target.native->library, library_of(database.kind()));
+    if (target.native->handle == nullptr) reject_user_connection("it is null");
+    return database.wrap_connection(target.native->handle);
 }
 
 void inspect_for_client(
@@ -113,8 +119,8 @@ void inspect_for_client(
     if (client == nullptr || kind != Kind::sqlite || error.code() != ErrorCode::schema) throw;
     inspect([&](const std::string& text) {
         const Query query(text);
-        return wrap_client(*client, kind)
-            ->run(std::array{make_call(query)}, {.begin = true, .commit = true})
+        return ClientUserSession(*client, kind)
+            .run(std::array{make_call(query)}, {.begin = true, .commit = true})
             .front();
     });
 }

@@ -4,7 +4,7 @@
 #include "storage/db/connection.hpp"
 #include "storage/db/database_kind.hpp"
 
-#include <rowq/client_session.hpp>
+#include <rowq/session.hpp>
 
 #include <functional>
 #include <memory>
@@ -57,7 +57,11 @@ private:
     bool in_user_transaction_ = false; // the application already had a transaction open
 };
 
-[[nodiscard]] std::unique_ptr<UserSession> wrap_client(ClientSession& client, Kind kind);
+class Database;
+
+// Null unless `target` is a connection of the application's own. Throws `invalid_config` if that is unusable.
+[[nodiscard]] std::unique_ptr<UserSession> open_user_session(
+    Database& database, const SessionTarget& target);
 
 // Calls `inspect` with `read`, which queries the catalog through the broker. On SQLite, only the client's
 // own transaction can create tables while it is open, so missing ones are looked for there. Looking

@@ -8,7 +8,7 @@
 #include "storage/sql/schema/column_types.hpp"
 
 #include <rowq/error.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <nlohmann/json.hpp>
 #include <unistd.h>
@@ -21,9 +21,7 @@ namespace rowq::detail::query {
 
 namespace {
 
-Value to_value(const Id& id) {
-    return std::visit([](const auto& key) { return Value{key}; }, id);
-}
+Value to_value(const Id& id) { return id.to_value(); }
 
 Value list_or_null(const std::string& list) { return list.empty() ? Value{} : Value{list}; }
 

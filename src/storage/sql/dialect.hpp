@@ -26,6 +26,7 @@ struct InitOptions {
     std::string lock_key = {};            // advisory strategy only; empty: the default
     bool notify_trigger = false;          // add a NOTIFY trigger, if the database has notifications
     bool done_jobs = false;               // add processed_at, so that finished jobs stay
+    bool binary_payload = false;          // the payload column takes any bytes
     std::vector<Role> omitted_roles = {}; // see with_existing_columns()
     std::optional<Ordering> order = {};
     bool key_index = false;   // add the index for claims of one partition key

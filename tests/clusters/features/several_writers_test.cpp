@@ -65,10 +65,10 @@ protected:
     }
     void TearDown() override {
         std::uint64_t conflicts = 0;
-        for (auto& broker : brokers) conflicts += broker.conflicts();
+        for (auto& broker : brokers) conflicts += broker.health().conflicts;
         brokers.clear();
         std::cout << "  " << conflicts << " conflicts were retried, "
-                  << recorder->count(Event::Kind::error) << " errors reported\n";
+                  << recorder->count(Event::Type::error) << " errors reported\n";
         if (HasFailure()) std::cout << recorder->troubles();
     }
 
@@ -182,7 +182,8 @@ TEST_F(OnAllNodes, a_unique_key_gets_one_job) {
         std::deque<Publisher<std::string>> publishers;
         for (auto& broker : brokers) publishers.emplace_back(broker, jobs, queue);
         race(40, [&](std::size_t node, int key) {
-            publishers[node].push_unique(std::to_string(key), std::to_string(key), {policy});
+            publishers[node].push(
+                std::to_string(key), {.unique_key = std::to_string(key), .on_conflict = policy});
         });
         EXPECT_EQ(count("queue = '" + queue + "'"), 40);
     }
@@ -194,9 +195,10 @@ TEST_F(OnAllNodes, a_replaced_job_never_runs) {
     std::vector<std::set<std::string>> survivors(nodes);
     race(60, [&](std::size_t node, int round) {
         const auto payload = [&](int n) { return std::to_string(node) + "/" + std::to_string(n); };
-        const auto pushed =
-            Publisher<std::string>(brokers[node], jobs, "q")
-                .push_unique(std::to_string(node), payload(round), {OnConflict::replace});
+        const auto pushed = Publisher<std::string>(brokers[node], jobs, "q")
+                                .push(
+                                    payload(round), {.unique_key = std::to_string(node),
+                                                     .on_conflict = OnConflict::replace});
         if (pushed.outcome == PushOutcome::replaced) survivors[node].erase(payload(round - 1));
         survivors[node].insert(payload(round));
     });

@@ -1,5 +1,6 @@
 // The shop's C++ worker: ledger URL RELEASE. It writes only through the job's transaction, and no
 // table has a constraint that would hide a repeated write. Release 2 adds the kind "fee".
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 
 #include <unistd.h>
@@ -52,10 +53,11 @@ int main(int argc, char** argv) try {
     rowq::Kinds kinds;
     kinds.add("deposit", book);
     kinds.add("close-books", close_books);
-    kinds.add("commission", [&](const Entry& entry, const rowq::Delivery& delivery, rowq::Tx& tx) {
-        entries.push(tx, entry, {.kind = "tax"});
-        book(entry, delivery, tx);
-    });
+    kinds.add(
+        "commission", [entries](const Entry& entry, const rowq::Delivery& delivery, rowq::Tx& tx) {
+            entries.push(tx, entry, {.kind = "tax"});
+            book(entry, delivery, tx);
+        });
     kinds.add("tax", book);
     if (release >= 2) kinds.add("fee", book);
     broker.subscribe(jobs, "ledger", kinds);

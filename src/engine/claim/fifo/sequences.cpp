@@ -77,7 +77,7 @@ OrderedBatch lock_ordered_batch(
 bool acks_in_order(const FinishedJob& job) {
     const auto& how = job.settlement;
     return job.held->sequence && !how.unstarted && !how.change && !job.held->wrote() &&
-           (how.kind == Outcome::Kind::ack || how.kind == Outcome::Kind::drop);
+           (how.kind == Outcome::Type::ack || how.kind == Outcome::Type::drop);
 }
 
 Error out_of_turn_error() {

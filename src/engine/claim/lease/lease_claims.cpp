@@ -78,7 +78,7 @@ private:
         if (fifo_group_cursor_)
             std::ranges::copy_if(
                 blocked_fifo_groups_.ids(), std::back_inserter(filter.excluded_fifo_groups),
-                [](const Id& name) { return is_text_id(std::get<std::string>(name)); });
+                [](const Id& name) { return is_text_id(rowq::to_string(name)); });
         return filter;
     }
     template <class Step>

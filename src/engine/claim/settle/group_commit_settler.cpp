@@ -80,7 +80,7 @@ void SettlementBatch::add(
     const bool ack =
         !settlement.unstarted && !settlement.change &&
         custom_settlement(queue, settlement) == nullptr &&
-        (settlement.kind == Outcome::Kind::ack || settlement.kind == Outcome::Kind::drop);
+        (settlement.kind == Outcome::Type::ack || settlement.kind == Outcome::Type::drop);
     const auto* by_list = list_statements_of(queue);
     if (!ack || by_list == nullptr) {
         if (on_miss_ == OnMiss::fail && by_list != nullptr)
@@ -159,7 +159,7 @@ void Settler::SettleQueue::add(std::span<Submission> outcomes, bool flush_now) {
         Item item{std::move(outcome.finished), this, {}, outcome.lease};
         if (leases_ == nullptr) item.tokens.push_back(deadline);
         item.alone = confirms_token(queue_, item.settlement);
-        item.slow = item.settlement.kind == Outcome::Kind::dead_letter &&
+        item.slow = item.settlement.kind == Outcome::Type::dead_letter &&
                     (item.alone || !queue_.table.moves_dead_letters_to_queue());
         ++pending_;
         if (item.slow)
@@ -500,7 +500,7 @@ void Settler::settle_alone(Item& item, Round& round) {
         const std::size_t turn = sequence->acked;
         if (turn < item.held->place && !sequence->unacked[turn]) return postpone({&item, 1}, round);
         if (turn < item.held->place) {
-            item.settlement = {.kind = Outcome::Kind::retry, .unstarted = true};
+            item.settlement = {.kind = Outcome::Type::retry, .unstarted = true};
             item.out_of_turn = std::make_exception_ptr(out_of_turn_error());
         }
     }
@@ -564,10 +564,10 @@ void Settler::retry_or_fail(Item& item, const Error& error, Round& round) {
     item.outcome_unknown = item.outcome_unknown || error.outcome_unknown();
     // If the unconfirmed commit requeued the job, a claim in the same second has the same token.
     const auto kind = item.settlement.kind;
-    const bool token_may_be_reused = item.outcome_unknown && kind != Outcome::Kind::ack &&
-                                     kind != Outcome::Kind::drop &&
+    const bool token_may_be_reused = item.outcome_unknown && kind != Outcome::Type::ack &&
+                                     kind != Outcome::Type::drop &&
                                      queue.table.time(Role::locked_until).step >= 1s;
-    const bool refunds = kind == Outcome::Kind::retry && item.settlement.unstarted &&
+    const bool refunds = kind == Outcome::Type::retry && item.settlement.unstarted &&
                          item.held->signal->expired_in_outage;
     const bool is_late = queue.clock.now() >= end && !refunds;
     if ((!locked && (!is_unreachable(error) || is_late)) || token_may_be_reused ||

@@ -17,22 +17,22 @@ std::span<const sql::Statement> statements_for(const Queue& queue, const Settlem
     if (settlement.change) return {settlement.change.get(), 1};
     if (const auto* custom = custom_settlement(queue, settlement)) return {custom, 1};
     if (settlement.unstarted)
-        return settlement.kind == Outcome::Kind::retry ? plan.release : plan.release_later;
+        return settlement.kind == Outcome::Type::retry ? plan.release : plan.release_later;
     switch (settlement.kind) {
-    case Outcome::Kind::ack:
-    case Outcome::Kind::drop: return plan.ack;
-    case Outcome::Kind::retry: return plan.retry;
-    case Outcome::Kind::retry_after: return plan.retry_after;
-    case Outcome::Kind::dead_letter: return plan.dead_letter;
-    case Outcome::Kind::snooze: return plan.release_later;
+    case Outcome::Type::ack:
+    case Outcome::Type::drop: return plan.ack;
+    case Outcome::Type::retry: return plan.retry;
+    case Outcome::Type::retry_after: return plan.retry_after;
+    case Outcome::Type::dead_letter: return plan.dead_letter;
+    case Outcome::Type::snooze: return plan.release_later;
     }
     return {};
 }
 
 } // namespace
 
-std::string_view event_name(Outcome::Kind kind) noexcept {
-    return kind == Outcome::Kind::dead_letter ? "dead letter" : to_string(kind);
+std::string_view event_name(Outcome::Type kind) noexcept {
+    return kind == Outcome::Type::dead_letter ? "dead letter" : to_string(kind);
 }
 
 void LockWaitWarning::blocked() {
@@ -46,7 +46,7 @@ void LockWaitWarning::blocked() {
 SettlementCalls settlement_calls(
     const Queue& queue, const Content& content, const Settlement& settlement,
     std::optional<Timestamp> token) {
-    if (settlement.kind == Outcome::Kind::dead_letter) queue.schema->refresh_columns(queue);
+    if (settlement.kind == Outcome::Type::dead_letter) queue.schema->refresh_columns(queue);
     Inputs inputs = queue.inputs();
     if (queue.name.empty()) inputs.queue = content.queue;
     inputs.id = content.id;
@@ -66,13 +66,13 @@ SettlementCalls settlement_calls(
     return calls;
 }
 
-Error settlement_error(const Queue& queue, const Error& error, Outcome::Kind kind, const Id& id) {
+Error settlement_error(const Queue& queue, const Error& error, Outcome::Type kind, const Id& id) {
     const std::string text = std::string(event_name(kind)) + " failed: " + error.text();
     return queue.located(Error(error.code(), text, error.details()), id);
 }
 
 bool acks_writes(const FinishedJob& job) {
-    return job.settlement.kind == Outcome::Kind::ack && !job.settlement.unstarted &&
+    return job.settlement.kind == Outcome::Type::ack && !job.settlement.unstarted &&
            job.held->wrote();
 }
 
@@ -101,7 +101,7 @@ std::vector<db::Call> find_row_calls(const Queue& queue, const Content& job) {
 }
 
 Error unchanged_error(
-    const Queue& queue, Outcome::Kind kind, const Id& id, db::Results found_rows,
+    const Queue& queue, Outcome::Type kind, const Id& id, db::Results found_rows,
     std::span<const Timestamp> tokens) {
     const bool lease = queue.table.strategy() == ClaimStrategy::lease;
     const auto error = [&](ErrorCode code, std::string_view why) {

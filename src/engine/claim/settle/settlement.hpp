@@ -11,7 +11,7 @@
 
 namespace rowq::detail::claim {
 
-[[nodiscard]] std::string_view event_name(Outcome::Kind kind) noexcept;
+[[nodiscard]] std::string_view event_name(Outcome::Type kind) noexcept;
 
 // Warns once that a settlement is blocked. The arguments must outlive it.
 class LockWaitWarning final : public db::LockWaitObserver {
@@ -39,12 +39,12 @@ using SettlementCalls = SmallVector<db::Call, 2>;
 [[nodiscard]] inline SettlementCalls release_calls(
     const Queue& queue, const Content& content, std::optional<Timestamp> token = std::nullopt) {
     return settlement_calls(
-        queue, content, {.kind = Outcome::Kind::retry, .unstarted = true}, token);
+        queue, content, {.kind = Outcome::Type::retry, .unstarted = true}, token);
 }
 
 // Adds the outcome's name and the job's id to `error`.
 [[nodiscard]] Error settlement_error(
-    const Queue& queue, const Error& error, Outcome::Kind kind, const Id& id);
+    const Queue& queue, const Error& error, Outcome::Type kind, const Id& id);
 
 // Whether the job is acked and its handler has writes that must commit with that ack.
 [[nodiscard]] bool acks_writes(const FinishedJob& job);
@@ -63,7 +63,7 @@ using SettlementCalls = SmallVector<db::Call, 2>;
 // `lock_lost` or `lease_lost` if the row is gone or has another token, and `database` if the
 // database ignored the change. `tokens` are the lease tokens that were tried.
 [[nodiscard]] Error unchanged_error(
-    const Queue& queue, Outcome::Kind kind, const Id& id, db::Results found_rows,
+    const Queue& queue, Outcome::Type kind, const Id& id, db::Results found_rows,
     std::span<const Timestamp> tokens = {});
 
 } // namespace rowq::detail::claim

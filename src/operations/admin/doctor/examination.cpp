@@ -8,7 +8,7 @@
 #include "storage/sql/schema/column_types.hpp"
 
 #include <rowq/error.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

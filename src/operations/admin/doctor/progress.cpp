@@ -10,7 +10,7 @@
 #include "storage/query/bind.hpp"
 #include "storage/sql/reports/explain.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

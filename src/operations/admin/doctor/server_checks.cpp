@@ -4,7 +4,7 @@
 #include "operations/admin/doctor/examination.hpp"
 
 #include <rowq/clock.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

@@ -7,7 +7,7 @@
 #include "operations/admin/workflows.hpp"
 #include "storage/sql/workflow/workflow_queries.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

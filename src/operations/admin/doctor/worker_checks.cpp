@@ -9,7 +9,7 @@
 #include "storage/query/bind.hpp"
 #include "storage/sql/claims/fifo.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

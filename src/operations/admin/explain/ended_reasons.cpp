@@ -1,7 +1,7 @@
 // A job that is missing, has ended, or is no job by its columns.
 #include "operations/admin/explain/situation.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

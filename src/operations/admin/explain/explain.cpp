@@ -17,7 +17,7 @@
 #include "storage/sql/reports/job_locks.hpp"
 
 #include <rowq/error.hpp>
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <algorithm>
 #include <array>

@@ -5,7 +5,7 @@
 #include "operations/admin/job_tables.hpp"
 #include "operations/admin/limits.hpp"
 
-#include <rowq/ordering.hpp>
+#include <rowq/table_options.hpp>
 
 #include <chrono>
 #include <cstdint>

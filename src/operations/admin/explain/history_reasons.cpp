@@ -1,7 +1,7 @@
 // What a job's row cannot show: how its runs have ended, and which jobs have run in its place.
 #include "operations/admin/explain/situation.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 
 #include "operations/admin/explain/situation.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 
 #include "foundation/base/value_conversions.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -2,7 +2,7 @@
 #include "foundation/base/value_conversions.hpp"
 #include "operations/admin/explain/situation.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 
@@ -17,7 +17,7 @@ constexpr std::size_t max_named_waits = 5;
 // Converts the text of an id to the type of another id from the same table.
 Id id_like(const Id& example, const std::string& text) {
     const auto number = parse_number<std::int64_t>(text);
-    return number && std::holds_alternative<std::int64_t>(example) ? Id(*number) : Id(text);
+    return number && example.is_integer() ? Id(*number) : Id(text);
 }
 
 void add_group_wait(const Situation& at, Reasons& reasons, const JobGroupStatus& group) {

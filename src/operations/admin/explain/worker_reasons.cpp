@@ -3,7 +3,7 @@
 #include "operations/admin/explain/situation.hpp"
 #include "storage/sql/text.hpp"
 
-#include <rowq/text.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 

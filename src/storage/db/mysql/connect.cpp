@@ -4,7 +4,7 @@
 #include "storage/db/deadline.hpp"
 #include "storage/db/mysql/error.hpp"
 
-#include <rowq/certificates.hpp>
+#include <rowq/internal/certificates.hpp>
 
 #include <arpa/inet.h>
 #include <errmsg.h>

@@ -3,7 +3,7 @@
 #include "foundation/base/unique_handle.hpp"
 #include "foundation/base/value_conversions.hpp"
 
-#include <rowq/certificates.hpp>
+#include <rowq/internal/certificates.hpp>
 
 #include <libpq-fe.h>
 

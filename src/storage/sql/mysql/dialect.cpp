@@ -253,10 +253,10 @@ private:
 };
 
 void append_id(std::string& list, const Id& id) {
-    if (const auto* const number = std::get_if<std::int64_t>(&id))
-        list += std::to_string(*number);
+    if (id.is_integer())
+        list += std::to_string(id.integer());
     else
-        db::append_mysql_text(list, std::get<std::string>(id));
+        db::append_mysql_text(list, rowq::to_string(id));
 }
 
 // Formats the ids as SQL literals. An empty list becomes NULL, because "IN ()" is invalid.

@@ -285,13 +285,13 @@ public:
         std::string list = "{";
         for (const auto& id : ids) {
             if (list.size() > 1) list += ',';
-            if (const auto* number = std::get_if<std::int64_t>(&id)) {
-                const fmt::format_int digits(*number);
+            if (id.is_integer()) {
+                const fmt::format_int digits(id.integer());
                 list.append(digits.data(), digits.size());
                 continue;
             }
             list += '"';
-            for (const char c : std::get<std::string>(id)) {
+            for (const char c : rowq::to_string(id)) {
                 if (c == '"' || c == '\\') list += '\\';
                 list += c;
             }

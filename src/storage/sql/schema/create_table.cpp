@@ -20,7 +20,7 @@ namespace {
 
 // How a database spells the types and defaults of the standard table.
 struct StandardTypes {
-    std::string id_columns, name, integer, time, now, json, empty_object, payload;
+    std::string id_columns, name, integer, time, now, json, empty_object, text, bytes;
 };
 
 // The CREATE TABLE statement, up to the end of its last column.
@@ -41,7 +41,7 @@ std::string create_with_columns(
     add("failed_at " + types.time);
     add("errors " + types.json);
     add("headers " + types.json + " NOT NULL DEFAULT " + types.empty_object);
-    add("payload " + types.payload + " NOT NULL");
+    add("payload " + (options.binary_payload ? types.bytes : types.text) + " NOT NULL");
     add("created_at " + types.time + " NOT NULL DEFAULT " + types.now);
     return text;
 }
@@ -69,6 +69,8 @@ InitOptions with_existing_columns(InitOptions options, const Catalog& catalog) {
     if (catalog.columns.empty()) return options;
     options.exists = true;
     options.done_jobs = catalog.find("processed_at") != nullptr;
+    if (const auto* payload = catalog.find("payload"))
+        options.binary_payload = payload->type == "bytea" || lower(payload->type).ends_with("blob");
     const auto* key = catalog.find("partition_key");
     options.has_required_key = key != nullptr && !key->nullable;
     options.sharded = is_shard_column(catalog.find("bucket"));
@@ -108,6 +110,7 @@ Description init_description(const InitOptions& options) {
     if (options.order) table = table.order(*options.order);
     if (has(Role::kind)) table = table.kind("kind");
     auto description = Access::description(table);
+    description.has_text_payload = !options.binary_payload;
     const bool requires_key = options.has_required_key || orders_by_key(options.ordering());
     for (auto& column : std::span(description.columns).first(description.count))
         column.may_be_missing = column.role == Role::kind || column.role == Role::unique_key ||
@@ -133,7 +136,7 @@ std::vector<std::string> postgres_create_table(const Dialect& dialect, const Ini
     auto text = create_with_columns(
         dialect, options,
         {postgres_identity_columns(options), "text", "integer", "timestamptz", "clock_timestamp()",
-         "jsonb", "'{}'", "text"});
+         "jsonb", "'{}'", "text", "bytea"});
     text += "\n) WITH (fillfactor = ";
     text += options.strategy == ClaimStrategy::lease ? "50" : "70";
     text += ", autovacuum_vacuum_scale_factor = 0.02,"
@@ -159,7 +162,7 @@ std::vector<std::string> mysql_create_table(
     auto text = create_with_columns(
         dialect, options,
         {"id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY", "varchar(255)", "int", "datetime(6)",
-         "(UTC_TIMESTAMP(6))", "json", "('{}')", "longtext"});
+         "(UTC_TIMESTAMP(6))", "json", "('{}')", "longtext", "longblob"});
     const auto add = [&](const std::string& kind, const IndexParts& index) {
         const auto name = dialect.quote(index_name(table.relation(), index.suffix, max_name));
         text += ",\n    " + kind + " " + name + " " + index.columns;
@@ -175,7 +178,7 @@ std::vector<std::string> sqlite_create_table(const Dialect& dialect, const InitO
     const auto text = create_with_columns(
         dialect, options,
         {"id INTEGER PRIMARY KEY AUTOINCREMENT", "TEXT", "INTEGER", "TEXT",
-         "(strftime('%Y-%m-%d %H:%M:%f000', 'now'))", "TEXT", "'{}'", "TEXT"});
+         "(strftime('%Y-%m-%d %H:%M:%f000', 'now'))", "TEXT", "'{}'", "TEXT", "BLOB"});
     return with_init_indexes(text + "\n)", dialect, options);
 }
 

@@ -165,7 +165,9 @@ public:
         nlohmann::json::array_t list;
         list.reserve(ids.size());
         for (const auto& each : ids)
-            std::visit([&](const auto& id) { list.emplace_back(id); }, each);
+            list.push_back(
+                each.is_integer() ? nlohmann::json(each.integer())
+                                  : nlohmann::json(rowq::to_string(each)));
         return nlohmann::json(std::move(list)).dump();
     }
     std::string list_of(

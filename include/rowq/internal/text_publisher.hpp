@@ -5,7 +5,6 @@
 #include <rowq/any_table.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/push_options.hpp>
-#include <rowq/unique.hpp>
 
 #include <cstddef>
 #include <functional>
@@ -51,9 +50,9 @@ public:
         std::size_t count, const Source& jobs, PushOptions options = {},
         const IdSink& ids = {}) const;
 
-    /// Like push(), with one job for each unique key; see Publisher::push_many_unique().
-    [[nodiscard]] std::vector<PushResult> push_unique(
-        std::span<const std::string> keys, const Source& jobs, UniqueOptions options = {}) const;
+    /// Like push(), with one job for each unique key; see Publisher::push_many().
+    [[nodiscard]] PushResults push_unique(
+        std::span<const std::string> keys, const Source& jobs, PushOptions options = {}) const;
 
 private:
     Broker* broker_;

@@ -24,7 +24,8 @@ using Awaitable = adapter::net::awaitable<T>;
 
 /// Adapts a coroutine for Broker::subscribe() or Kinds::add().
 ///
-/// The job is settled when the coroutine finishes, or released if it is destroyed first. Exceptions
+/// The job is settled when the coroutine finishes, or released if it is destroyed first, except during a step, which fails the attempt.
+/// Exceptions
 /// go to Subscription::on_failure(). Use the lease strategy, in which a running job holds no
 /// connection, and set the concurrency with Subscription::max_in_flight().
 ///
@@ -46,13 +47,13 @@ template <class Executor, class F>
         fits,
         "pass an executor, such as context.get_executor(); for one of Boost.Asio include <rowq/boost_asio.hpp>, and for one of standalone Asio <rowq/asio.hpp>");
     if constexpr (fits) {
-        return [used = adapter::net::any_io_executor(executor),
+        return [spawner = adapter::Spawner(executor),
                 shared = std::make_shared<F>(std::move(handler))](Job job, Delivery delivery) {
             auto begin = [shared,
                           kept = std::make_shared<Job>(std::move(job))](const Delivery& owned) {
                 return adapter::begin_coroutine(*shared, *kept, owned);
             };
-            adapter::spawn_coroutine(used, std::move(begin), std::move(delivery));
+            spawner.spawn(std::move(begin), std::move(delivery));
         };
     } else {
         return [](const std::string&) {}; // prevents further errors
@@ -69,7 +70,8 @@ template <class Executor, class F>
 /// `operation_aborted`. One that has begun runs to its end and reports its real result. The destructor of
 /// the `io_context` waits for it.
 ///
-/// @param function Takes no arguments. It may refer to the variables of the suspended coroutine.
+/// @param function Takes no arguments. It may refer to the variables of the suspended coroutine, and to objects that outlive
+///   the `io_context`. Anything else may be gone if an exception leaves `io_context::run()`.
 template <class F>
 [[nodiscard]] auto async_call(F&& function) {
     static_assert(
@@ -83,6 +85,7 @@ template <class F>
 template <class T, class C, class Job = T, class Options = PushOptions>
 [[nodiscard]] Awaitable<PushResult> async_push(
     const Publisher<T, C>& publisher, Job&& job, Options&& options) {
+    static_assert(std::is_convertible_v<Job, T>, "the job is not of the publisher's type");
     adapter::refuse_temporaries<Job, Options>();
     const auto push = [publisher, own = T(std::forward<Job>(job)),
                        how = PushOptions(std::forward<Options>(options))] {
@@ -131,9 +134,10 @@ template <class F>
     return async_step(flow, name, std::forward<F>(function), defaults);
 }
 
-/// Broker::stop() through async_call(), so that the broker's coroutines can finish meanwhile. Do not await it in one
+/// Begins the shutdown, and waits for its end through async_call(), so that the broker's coroutines can finish meanwhile. Do not await it in one
 /// of them, which would wait for itself; call Broker::request_stop() there.
 [[nodiscard]] inline Awaitable<void> async_stop(Broker& broker) {
+    broker.request_stop(); // at once, even if all threads are busy or the coroutine is cancelled
     return async_call([&broker] { broker.stop(); });
 }
 

@@ -246,9 +246,9 @@ public:
     /// its delivery. With std::string_view or std::span<const std::byte> as T, the payload is not
     /// copied; see DefaultCodec for its lifetime.
     ///
-    /// @param handler Called concurrently by all workers of the subscription, for the kind that T declares,
-    ///   or for all jobs if T has no JobType. The options of that type become those of the subscription. Pass
-    ///   Kinds to have a handler for each kind.
+    /// @param handler Called concurrently by all workers of the subscription, for the kind that T declares.
+    ///   If T is a struct without a JobType, it gets the jobs without a kind. If it is text, bytes, a number,
+    ///   nlohmann::json or a row, it gets all. Pass Kinds to have a handler for each kind.
     /// @param codec Decodes the payload. Default: DefaultCodec<T>.
     /// @throws Error `invalid_config` if `queue` is missing, is given for a table without a queue
     ///   column, or the payload column is missing; `already_subscribed` for a second subscription

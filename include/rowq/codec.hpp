@@ -93,6 +93,13 @@ struct DefaultCodec<std::span<const std::byte>> {
 
 namespace detail {
 
+// Whether a handler for T can tell nothing about a job's kind from its parameter, and so takes every kind.
+// <rowq/json.hpp> adds nlohmann::json.
+template <class T>
+inline constexpr bool is_untyped_payload =
+    !std::is_class_v<T> || std::is_same_v<T, std::string> || std::is_same_v<T, std::string_view> ||
+    std::is_same_v<T, Bytes> || std::is_same_v<T, std::span<const std::byte>>;
+
 // The type as which a T is read back from storage that does not outlive the call.
 template <class T>
 using OwningType = std::conditional_t<

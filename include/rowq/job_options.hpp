@@ -29,8 +29,6 @@ struct JobOptions {
     std::function<Outcome(const std::exception&, const Delivery&)> on_failure;
 };
 
-// Sets what a job's type declares about its handler.
-ROWQ_API void apply_job_type(const JobType& type, JobOptions& options);
 [[noreturn]] ROWQ_API void reject_late_option();
 
 // Decodes and runs one job. Returns std::nullopt if the handler owns the delivery and settles it.

@@ -42,6 +42,8 @@ namespace rowq {
 namespace detail {
 template <class T>
 inline constexpr bool has_json_header<T, void> = true;
+template <>
+inline constexpr bool is_untyped_payload<nlohmann::json> = true;
 
 // Throws std::range_error if arrays and objects are nested more than 512 deep. nlohmann-json
 // copies, compares and prints values by recursion, so a deeper value could overflow the stack.

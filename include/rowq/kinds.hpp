@@ -27,7 +27,7 @@ template <class F>
 } // namespace detail
 
 /// Sets the options of one kind of job. Kinds::add() returns it, and each setter returns a copy. An option
-/// that is set neither here nor by the JobType has the subscription's value.
+/// that is not set here has the subscription's value, or else that of the JobType.
 ///
 /// @par Lifetime
 /// A handle: copies are cheap and refer to the same kind. After Broker::subscribe(), a setter throws Error `closed`.
@@ -100,26 +100,28 @@ public:
     /// @param handler As for Broker::subscribe(), but not a batch handler.
     template <class F>
     Kind add(F handler) {
-        const Kind kind = insert(std::move(handler), nullptr);
         if constexpr (detail::is_single_handler<F>()) {
-            using Job = detail::PayloadTypeOf<F>;
-            if constexpr (detail::check_declared<Job>()) {
-                kind.options_->type = detail::declaration_of<Job>();
-                detail::apply_job_type(job_type<Job>, *kind.options_);
-                kind.alias(job_type<Job>.kind);
-            }
+            if constexpr (detail::check_declared<detail::PayloadTypeOf<F>>())
+                return add(job_type<detail::PayloadTypeOf<F>>.kind, std::move(handler));
         }
-        return kind;
+        return insert(std::move(handler), nullptr); // a static_assert has rejected the handler
     }
 
     /// Adds the handler for a kind that no type declares, such as one that is known only at run time, or
-    /// that of a death hook. Any JobType of the handler's parameter is ignored.
+    /// that of a death hook. A JobType of the handler's parameter applies only if it has this name.
     /// @param name UTF-8 text, compared exactly. Empty: the jobs that have no kind.
     /// @param handler As for Broker::subscribe(), but not a batch handler.
     /// @param codec Decodes the payload. Default: DefaultCodec<T>.
     template <class F, class C = std::nullptr_t>
     Kind add(std::string_view name, F handler, C codec = {}) {
-        return insert(std::move(handler), std::move(codec)).alias(name);
+        const Kind kind = insert(std::move(handler), std::move(codec));
+        if constexpr (detail::is_single_handler<F>()) {
+            using Job = detail::PayloadTypeOf<F>;
+            if constexpr (DeclaredJob<Job>)
+                kind.options_->type =
+                    job_type<Job>.kind == name ? detail::declaration_of<Job>() : nullptr;
+        }
+        return kind.alias(name);
     }
 
     /// Adds a handler for all jobs that no other handler takes. The subscription then also claims

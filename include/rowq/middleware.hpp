@@ -44,7 +44,8 @@ struct PublishCall {
     bool stores_headers = false; ///< the table has a `headers` column
     PushOptions options =
         {}; ///< those of the call; middleware may change them before it calls `next`
-    std::vector<Id> ids = {}; ///< after `next`: the new jobs, or for duplicates the existing
+    std::vector<Id> ids = {};   ///< after `next`: the new jobs, or for duplicates the existing
+    std::string_view kind = {}; ///< that of the first job; empty if it has none
 };
 
 /// Wraps handling and publishing; see BrokerOptions::middleware(). Override either method.

@@ -68,7 +68,7 @@ concept JobsOf = requires(const Jobs& jobs) {
 ///
 /// @par Lifetime
 /// A handle: copies are cheap and share their state, so let a handler capture it by value. The broker need not
-/// be started. After it is destroyed, a push throws `closed`.
+/// be started. After it has stopped, a push throws `closed`.
 /// @par Thread safety
 /// Safe to use from any thread.
 template <class T = AnyJob, class C = std::nullptr_t>
@@ -140,7 +140,7 @@ public:
     const {
         static_assert(
             sizeof(Job) == 0,
-            "the first argument is no rowq::Session: include the header for your client from <rowq/native/..> or <rowq/bridges/..>, such as <rowq/bridges/pqxx.hpp>, and pass its transaction; or implement rowq::ClientSession");
+            "the first argument is no rowq::Session: include the header for your client from <rowq/native/..> or <rowq/bridges/..>, such as <rowq/bridges/pqxx.hpp>, and pass its transaction; or implement rowq::ClientSession. If that argument is a job, then write its options as {.delay = 5s}, and pass several jobs to push_many()");
         return {};
     }
     /// @endcond

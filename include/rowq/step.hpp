@@ -48,6 +48,9 @@ std::string encoded_returned_value(const T& value) try {
 
 template <class F, class Argument>
 std::string encoded_step_value(F& function, Argument& argument) {
+    static_assert(
+        !requires { typename StepValue<F, Argument>::executor_type; },
+        "the step's function is a coroutine: co_await rowq::async_step(flow, name, function), with a coroutine that takes no parameters; only a plain function can take a Tx");
     if constexpr (std::is_void_v<StepValue<F, Argument>>) {
         call_step_function(function, argument);
         return {};

@@ -190,13 +190,15 @@ public:
     ///
     /// @param handler As for Broker::subscribe().
     /// @param options Must name the queue if T has no JobType and the table has a queue column.
-    /// @throws Error `invalid_config` if this broker is running; otherwise as Publisher::push() and Broker::run_job().
+    /// @throws std::runtime_error if the job has no outcome after `limit`, as for a coroutine whose executor does not run.
+    /// @throws Error `invalid_config` if this broker is running or the push is a duplicate; otherwise as Publisher::push() and Broker::run_job().
     template <TableDescription TableType, class F, class T>
     HandlerCall run_handler(
-        const TableType& table, F handler, const T& job, const PushOptions& options = {}) {
+        const TableType& table, F handler, const T& job, const PushOptions& options = {},
+        std::chrono::milliseconds limit = std::chrono::seconds(10)) {
         TestBroker single = for_one_job();
         single.subscribe(table, options.queue, std::move(handler));
-        return single.run_once(Publisher<T>(single, table).push(job, options).id);
+        return single.run_once(Publisher<T>(single, table).push(job, options), limit);
     }
 
 private:
@@ -204,7 +206,7 @@ private:
     [[nodiscard]] std::vector<QueuedJob<std::string>> queued_payloads(
         const AnyTable& table, std::string_view kind);
     [[nodiscard]] TestBroker for_one_job() const;
-    [[nodiscard]] HandlerCall run_once(const Id& job);
+    [[nodiscard]] HandlerCall run_once(const PushResult& pushed, std::chrono::milliseconds limit);
 
     TestBroker(
         const TestDatabase& database, BrokerOptions options, std::shared_ptr<Recorder> recorder);

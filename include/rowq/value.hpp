@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -48,14 +49,18 @@ class Id {
 public:
     /// Creates the integer id 0.
     Id() noexcept = default;
-    /// Creates an integer id.
-    Id(std::int64_t integer) noexcept : value_(integer) {} // NOLINT(google-explicit-constructor)
+    /// Creates an integer id. One of 2^63 or more becomes decimal text, as it does when rowq reads it.
+    template <std::integral Integer>
+    requires(sizeof(Integer) > 1) Id(Integer integer) { // NOLINT(google-explicit-constructor)
+        if (std::in_range<std::int64_t>(integer))
+            value_ = static_cast<std::int64_t>(integer);
+        else
+            value_ = std::to_string(integer);
+    }
     /// Creates a text id.
-    Id(std::string text) noexcept
-        : value_(std::move(text)) {} // NOLINT(google-explicit-constructor)
-    /// Creates a text id from a string literal.
-    template <std::convertible_to<const char*> Text>
-    Id(const Text& text) : value_(std::string(text)) {} // NOLINT(google-explicit-constructor)
+    template <std::convertible_to<std::string_view> Text>
+    requires(!std::is_null_pointer_v<Text>) Id(Text text) // NOLINT(google-explicit-constructor)
+        : value_(std::string(std::move(text))) {}
 
     /// Whether the id is an integer.
     [[nodiscard]] bool is_integer() const noexcept { return value_.index() == 0; }

@@ -284,7 +284,7 @@ private:
 /// name, and the errors of the database. What takes a Session commits with it.
 ///
 /// @par Lifetime
-/// A handle: copies are cheap and share their state. The broker need not be started. After it is destroyed, calls throw `closed`.
+/// A handle: copies are cheap and share their state. The broker need not be started. After it has stopped, calls throw `closed`.
 /// @par Thread safety
 /// Safe to use from any thread.
 class ROWQ_API WorkflowClient {

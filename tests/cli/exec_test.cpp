@@ -106,6 +106,9 @@ TEST_P(CommandsOnEachDatabase, receive_binary_payloads_unchanged) {
         session().run("ALTER TABLE rowq_jobs ALTER COLUMN payload TYPE bytea USING NULL");
     else if (GetParam().server != Server::sqlite)
         session().run("ALTER TABLE rowq_jobs MODIFY payload longblob");
+    else
+        for (const char* change : {"DROP payload", "ADD payload BLOB NOT NULL DEFAULT ''"})
+            session().run(std::string("ALTER TABLE rowq_jobs ") + change);
     EXPECT_EQ(run("printf 'a\\000\\377' | rowq push --quiet").status, 0);
     EXPECT_EQ(
         session().column("SELECT length(payload) FROM rowq_jobs"), std::vector<std::string>{"3"});

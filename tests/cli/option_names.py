@@ -96,11 +96,11 @@ def keys(heading):
 FOUND = {
     "worker": {
         "c++": setters("broker.hpp", "BrokerOptions") + setters("subscription.hpp", "Subscription")
-        + setters("job_options.hpp", "Handle&") + members("worker_pool.hpp", "PoolShare"),
+        + setters("job_options.hpp", "Handle") + members("subscription.hpp", "PoolShare"),
         "cli": flags() + flags("work"),
         "toml": keys("") + keys("[[subscription]]")},
     "kind": {
-        "c++": setters("kinds.hpp", "Kind&") + setters("job_options.hpp", "Handle&"),
+        "c++": setters("kinds.hpp", "Kind") + setters("job_options.hpp", "Handle"),
         "toml": keys("[[subscription]]\n[[subscription.kind]]")},
     "schedule": {
         "c++": members("schedule.hpp", "Schedule"),

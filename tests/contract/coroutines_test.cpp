@@ -294,6 +294,17 @@ TEST_P(Coroutines, a_step_that_returns_after_a_cancellation_keeps_its_value) {
     EXPECT_EQ(charges, 1);
 }
 
+TEST_P(Coroutines, put_their_jobs_off_once_their_context_is_gone) {
+    Broker worker = broker();
+    worker.subscribe(
+        jobs(), "q",
+        on_executor(executor(), [](const std::string&) -> asio::awaitable<void> { co_return; }));
+    end();
+    add({.id = 1});
+    worker.start();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::snooze)) << recorder->troubles();
+}
+
 TEST(AsyncCalls, a_cancellation_drops_only_the_calls_that_have_not_begun) {
     constexpr int threads = 32, calls = threads + 8;
     asio::io_context context;

@@ -54,13 +54,15 @@ TEST_P(Deadlines, let_a_running_handler_finish) {
 
 TEST_P(Deadlines, of_a_worker_count_from_the_first_attempt_and_again_from_a_redrive) {
     const auto id = push("", {.kind = "code", .due_at = Clock().now() - 2h});
-    Kinds kinds;
-    auto code = kinds.add("code", [&](Text) { return ++runs < 3 ? retry_after(1h) : ack(); });
-    code.expires(3h);
-    work(kinds);
+    const auto work_with_deadline = [&](std::chrono::hours limit) {
+        Kinds kinds;
+        kinds.add("code", [&](Text) { return ++runs < 3 ? retry_after(1h) : ack(); })
+            .expires(limit);
+        work(kinds);
+    };
+    work_with_deadline(3h);
     ASSERT_TRUE(eventually_reported(Event::Type::settled));
-    code.expires(1h); // as if two more hours had passed
-    work(kinds);
+    work_with_deadline(1h); // as if two more hours had passed
     const auto retry = [&] { return admin().retry_now({.ids = {id}}) == 1; };
     ASSERT_TRUE(eventually(retry));
     ASSERT_EQ(client->result(id, soon).state, expired);

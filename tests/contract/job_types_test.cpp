@@ -29,6 +29,11 @@ struct Report {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Report, month)
 
+struct Undeclared {
+    int number = 0;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Undeclared, number)
+
 struct Foreign {
     int number = 0;
 };
@@ -109,12 +114,32 @@ TEST_P(JobTypes, a_handler_gets_only_the_kind_of_its_parameter) {
     EXPECT_EQ(stored("kind"), "foreign foreign ");
 }
 
-TEST_P(JobTypes, the_options_of_a_type_apply_unless_its_handle_sets_others) {
+TEST_P(JobTypes, a_struct_without_a_kind_does_not_swallow_other_kinds) {
+    publisher->push(Email{"ada"});
+    Publisher<Undeclared>(*worker, table, "default").push({7});
+    std::vector<int> seen;
+    worker->subscribe(table, "default", [&](const Undeclared& job) { seen.push_back(job.number); })
+        .drain();
+    worker->run();
+    EXPECT_EQ(seen, std::vector{7});
+    EXPECT_EQ(stored("kind"), "email ");
+
+    session().run("DELETE FROM typed");
+    session().run("ALTER TABLE typed DROP COLUMN kind");
+    Broker older(database().url(), options());
+    Publisher<Undeclared>(older, table, "default").push({8});
+    older.subscribe(table, "default", [&](const Undeclared& job) { seen.push_back(job.number); })
+        .drain();
+    older.run();
+    EXPECT_EQ(seen, (std::vector{7, 8}));
+}
+
+TEST_P(JobTypes, the_options_of_a_type_apply_unless_its_subscription_sets_others) {
     const auto fail = [](const Email&) { throw std::runtime_error("down"); };
     publisher->push(Email{"waits"}, {.queue = "kinds"});
     publisher->push(Email{"dies"});
-    worker->subscribe(table, "kinds", Kinds{fail, [](const Foreign&) {}}).max_attempts(1);
-    worker->subscribe(table, fail).max_attempts(1);
+    worker->subscribe(table, "kinds", Kinds{fail, [](const Foreign&) {}});
+    worker->subscribe(table, Kinds{fail}).max_attempts(1);
     worker->start();
     ASSERT_TRUE(eventually_settled(Outcome::Type::retry_after));
     ASSERT_TRUE(eventually_settled(Outcome::Type::dead_letter));
@@ -282,6 +307,16 @@ TEST(JobTypesInTests, a_test_sees_what_was_pushed_and_runs_one_handler) {
     EXPECT_EQ(broker.run_handler(jobs, report, Report{1}).outcome, ack());
     EXPECT_EQ(broker.run_handler(jobs, report, Report{13}).error, "no such month");
 
+    publisher.push(Report{8}, {.unique_key = "taken"});
+    expect_refusal(ErrorCode::invalid_config, "another key", [&] {
+        broker.run_handler(jobs, report, Report{}, {.unique_key = "taken"});
+    });
+    std::vector<Delivery> kept;
+    const auto keep = [&](const Foreign&, Delivery delivery) {
+        kept.push_back(std::move(delivery));
+    };
+    EXPECT_THROW(broker.run_handler(jobs, keep, Foreign{}, {}, 1s), std::runtime_error);
+
     const auto emails = broker.queued<Email>(jobs);
     ASSERT_EQ(emails.size(), 2U);
     EXPECT_EQ(emails[0].job.to, "1");
@@ -307,6 +342,8 @@ TEST(JobTypesInTests, ids_and_outcomes_can_be_printed_and_ids_compared) {
     EXPECT_EQ(out.str(), "7 a ack retry_after(1.5s) duplicate");
     EXPECT_EQ((std::unordered_set<Id>{7, "7", 7}).size(), 2U);
     EXPECT_LT(Id(9), Id(10));
+    EXPECT_EQ(Id(UINT64_MAX), Id("18446744073709551615"));
+    static_assert(!std::is_convertible_v<double, Id> && !std::is_convertible_v<std::nullptr_t, Id>);
     expect_refusal(
         ErrorCode::invalid_config, "to_string", [] { static_cast<void>(Id("a").integer()); });
 }

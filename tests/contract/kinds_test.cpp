@@ -63,11 +63,12 @@ TEST_P(JobKinds, reach_typed_handlers_by_their_exact_name_or_alias) {
     EXPECT_TRUE(warned("of the kind \"other\""));
     EXPECT_TRUE(warned("without a kind"));
 
-    kinds.add("", succeed);
-    drain(kinds);
+    Kinds unnamed, others;
+    unnamed.add("", succeed);
+    drain(unnamed);
     EXPECT_EQ(count(), 3);
-    kinds.otherwise(succeed);
-    drain(kinds);
+    others.otherwise(succeed);
+    drain(others);
     EXPECT_EQ(count(), 0);
 }
 
@@ -118,12 +119,13 @@ TEST_P(JobKindsInOrder, that_are_unknown_keep_their_place_in_order) {
     for (const auto order : {Ordering::queue_relaxed, Ordering::queue}) {
         push("old", "a"), push("new", "b"), push("old", "c");
         std::string seen;
-        Kinds kinds;
-        auto kind = kinds.add("old", [&](const std::string& text) { seen += text; });
-        drain(kinds, table().order(order));
+        const auto append = [&](const std::string& text) { seen += text; };
+        Kinds before, after;
+        before.add("old", append);
+        drain(before, table().order(order));
         EXPECT_EQ(seen, "a");
-        kind.alias("new");
-        drain(kinds, table().order(order));
+        after.add("old", append).alias("new");
+        drain(after, table().order(order));
         EXPECT_EQ(seen, "abc");
     }
 }

@@ -248,7 +248,7 @@ TEST_P(Publishing, refuses_what_the_table_has_no_column_for) {
 
 TEST_P(Publishing, queue_name_must_match_presence_of_queue_column) {
     for (const auto& make : std::vector<std::function<void()>>{
-             [&] { Publisher<std::string>(open(), jobs()); },
+             [&] { Publisher<std::string>(open(), jobs()).push("x"); },
              [&] { Publisher<std::string>(open(), jobs({.queue = false}), "q"); }}) {
         const auto error = error_of(make);
         ASSERT_TRUE(error);

@@ -11,4 +11,4 @@ s|\]\((docs/[a-z/-]+)\.md|](../\1.html|g
 s|(docs/[a-z/-]+)\.md|<a href="../\1.html">&</a>|g
 
 # Doxygen links to a list of nested classes that it omits if they are all private.
-/^private:/,/^};/ { /^    struct \w* {$/,/^    };/ s/.*// }
+/^private:/,/^};/ { /^    struct \w* \{$/,/^    };/ s/.*// }

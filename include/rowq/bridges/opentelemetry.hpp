@@ -165,8 +165,8 @@ public:
         start.kind = links.empty() ? SpanKind::kProducer : SpanKind::kClient;
         const auto destination = call.queue.empty() ? call.table : call.queue;
         auto attributes = otel::attributes("send", call.table, destination, call.count);
-        if (call.options.kind)
-            attributes.emplace_back("messaging.rowq.kind", otel::text(*call.options.kind));
+        if (!call.kind.empty())
+            attributes.emplace_back("messaging.rowq.kind", otel::text(call.kind));
         otel::ActiveSpan span(options_.tracer->StartSpan(
             "send " + std::string(options_.name_sends_by_table ? call.table : destination),
             attributes, links, start));

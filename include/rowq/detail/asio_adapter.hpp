@@ -14,6 +14,7 @@
 #include <exception>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <stdexcept>
 #include <stop_token>
@@ -27,6 +28,8 @@ inline void fail(Delivery& delivery, const std::exception_ptr& thrown) {
         std::rethrow_exception(thrown);
     } catch (const std::exception& error) {
         delivery.fail(error);
+    } catch (const Interrupted&) {
+        delivery.fail(std::runtime_error("a step or a wait was interrupted"));
     } catch (...) {
         delivery.fail(
             std::runtime_error("the handler threw something that is not a std::exception"));
@@ -133,10 +136,46 @@ public:
 
     void run(std::function<void()> call) { calls_->run(std::move(call)); }
 
+    // Lets a worker start a coroutine only while the context exists.
+    struct Presence {
+        std::mutex mutex;
+        bool exists = true;
+    };
+    const std::shared_ptr<Presence> presence = std::make_shared<Presence>();
+
+    [[nodiscard]] static CallService& of(const net::any_io_executor& executor) {
+        return net::use_service<CallService>(net::query(executor, net::execution::context));
+    }
+
 private:
-    void shutdown() override { calls_.reset(); }
+    void shutdown() override {
+        std::unique_lock lock(presence->mutex);
+        presence->exists = false;
+        lock.unlock();
+        calls_.reset();
+    }
 
     std::optional<BlockingCalls> calls_{std::in_place};
+};
+
+// Starts the coroutines of a handler. Thread safe.
+class Spawner {
+public:
+    explicit Spawner(net::any_io_executor executor) : executor_(std::move(executor)) {}
+
+    void spawn(Begin begin, Delivery delivery) const {
+        std::unique_lock lock(presence_->mutex);
+        if (presence_->exists)
+            return spawn_coroutine(executor_, std::move(begin), std::move(delivery));
+        lock.unlock();
+        delivery.fail(JobFailure(
+            "the handler's executor was destroyed: stop the broker before that",
+            snooze(std::chrono::seconds(10))));
+    }
+
+private:
+    net::any_io_executor executor_;
+    std::shared_ptr<CallService::Presence> presence_ = CallService::of(executor_).presence;
 };
 
 // A call, and the suspended coroutine that awaits it. Whoever takes it first, a thread or a cancellation, resumes that.
@@ -182,8 +221,7 @@ enum class Cancellation : bool { until_begun, never };
 inline net::awaitable<void> offload(
     const std::function<void()>& call, [[maybe_unused]] Cancellation cancellation) {
     const auto begin = [&call, cancellation](auto handler) {
-        net::execution_context& context =
-            net::query(net::get_associated_executor(handler), net::execution::context);
+        auto& service = CallService::of(net::get_associated_executor(handler));
 #if ROWQ_ASIO_CANCELS
         auto slot = net::get_associated_cancellation_slot(handler);
 #endif
@@ -200,7 +238,7 @@ inline net::awaitable<void> offload(
         static_cast<void>(cancellation);
 #endif
         try {
-            net::use_service<CallService>(context).run([pending] { pending->run(); });
+            service.run([pending] { pending->run(); });
         } catch (const std::system_error&) {
             pending->abandon(std::current_exception());
         }
@@ -232,11 +270,15 @@ inline net::awaitable<JobResult> await_result(
     const std::function<void()> read = [&] { result = client.result(job); };
     co_await offload(read, Cancellation::until_begun);
     net::steady_timer timer(co_await net::this_coro::executor);
-    for (auto now = Clock::now(); result.state == ResultState::pending && now < deadline;
-         now = Clock::now()) {
-        timer.expires_at(
-            std::min(deadline, now + std::clamp<Clock::duration>((now - began) / 4, 2ms, 200ms)));
+    auto asked = began;
+    while (result.state == ResultState::pending && Clock::now() < deadline) {
+        // A slow answer earns a longer pause, so that many waits leave threads for the jobs that they wait for.
+        const auto now = Clock::now();
+        const auto pause = std::clamp<Clock::duration>((now - began) / 4, 2ms, 200ms) +
+                           std::min<Clock::duration>(4 * (now - asked), 2s);
+        timer.expires_at(std::min(deadline, now + pause));
         co_await timer.async_wait(net::use_awaitable);
+        asked = Clock::now();
         try {
             co_await offload(read, Cancellation::until_begun);
         } catch (const Error& error) {
@@ -320,7 +362,7 @@ constexpr void refuse_temporaries() noexcept {
 #if defined(__GNUC__) && !defined(__clang__) && __GNUC__ < 13
     static_assert(
         (survives_gcc_12<Arguments> && ...),
-        "g++ 12 destroys a temporary struct or lambda in a co_await expression twice: put it into a variable first, and pass that without std::move; a lambda may also capture by reference");
+        "g++ 12 destroys a temporary struct or lambda in a co_await expression twice: put the job, the options or the lambda into a variable first, and pass that without std::move; a lambda may also capture by reference");
 #endif
 }
 

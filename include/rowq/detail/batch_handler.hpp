@@ -133,8 +133,10 @@ template <class F>
 using PayloadTypeOf = typename PayloadOf<JobTypeOf<F>>::type;
 
 template <class T>
-[[nodiscard]] Handler for_kind_of(Handler handler) {
-    handler.type = declaration_of<typename PayloadOf<T>::type>();
+[[nodiscard]] Handler for_kind_of(bool row_mode, Handler handler) {
+    using Payload = typename PayloadOf<T>::type;
+    handler.type = declaration_of<Payload>();
+    handler.takes_no_kind = !row_mode && !DeclaredJob<Payload> && !is_untyped_payload<Payload>;
     return handler;
 }
 
@@ -148,11 +150,13 @@ template <class C, class TableType, class F>
         using T = std::remove_const_t<ElementOf<F>>;
         if constexpr (check_batch_handler<Checked, F>())
             return for_kind_of<T>(
+                is_row_mode(table),
                 batch_handler(std::move(handler), make_decoder<T>(table, std::move(codec))));
     } else if constexpr (check_handler<Checked, F>()) {
-        return for_kind_of<JobTypeOf<F>>(single_handler(
-            SharedHandler<F>(std::move(handler)),
-            make_decoder<JobTypeOf<F>>(table, std::move(codec))));
+        return for_kind_of<JobTypeOf<F>>(
+            is_row_mode(table), single_handler(
+                                    SharedHandler<F>(std::move(handler)),
+                                    make_decoder<JobTypeOf<F>>(table, std::move(codec))));
     }
     return {}; // a static_assert has rejected the handler
 }

@@ -31,7 +31,10 @@ struct Handler {
         std::vector<Delivery>&, const OnDecodeError&, const OpenTransaction&)>
         call_batch;
 
-    const JobType* type = nullptr;  // of either call's parameter; it then takes only that kind
+    const JobType* type = nullptr; // of either call's parameter; it then takes only that kind
+    // The parameter is a struct that declares no kind. Lenient decoding would turn another kind's payload into an
+    // empty struct, and the ack would lose that job.
+    bool takes_no_kind = false;
     std::vector<KindOptions> kinds; // rowq::Kinds sets these instead of either call
 };
 

@@ -161,7 +161,7 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
         reject("the broker has started or stopped: subscribe before start()", ErrorCode::closed);
     if (config.table.has(Role::queue) && config.queue.empty() && !config.table.all_fifo_groups())
         reject(
-            "the table has a queue column: specify which queue to read, or declare a JobType for the handler's parameter");
+            "the table has a queue column: declare a JobType for the handler's parameter, or specify which queue to read");
     if (!config.table.has(Role::queue) && !config.queue.empty())
         reject("the table has no queue column: subscribe without a queue name");
     if (!config.row_mode && !config.table.row_json() && !config.table.has(Role::payload))

@@ -66,19 +66,38 @@ JobPolicy overridden(JobPolicy policy, const JobOptions& options, const std::str
     return policy;
 }
 
+JobOptions declared_by(const JobType* type) {
+    JobOptions options;
+    if (type == nullptr) return options;
+    options.max_attempts = type->max_attempts;
+    options.timeout = type->timeout;
+    if (type->backoff || type->max_backoff)
+        options.backoff = {type->backoff.value_or(1s), type->max_backoff.value_or(24h)};
+    return options;
+}
+
 } // namespace
 
 JobPolicies::JobPolicies(
     const TableSpec& table, const SubscriptionOptions& options, const Handler& handler,
     const MiddlewareList& middleware) {
-    auto common = overridden(default_policy(table, options), options, "");
-    common.middleware = middleware;
+    // A kind's own options override those of the subscription, which override those of the job's type.
+    const auto inherited = [&](const JobType* type, const std::string& owner) {
+        auto policy = overridden(
+            overridden(default_policy(table, options), declared_by(type), owner), options, "");
+        policy.middleware = middleware;
+        return policy;
+    };
+    auto common = inherited(handler.type, "");
     common.call = handler.call;
     fallback_ = common;
     if (handler.call || handler.call_batch) {
         KindOptions all;
-        all.is_fallback = handler.type == nullptr;
-        if (handler.type != nullptr) all.names.emplace_back(handler.type->kind);
+        if (handler.type != nullptr)
+            all.names.emplace_back(handler.type->kind);
+        else if (handler.takes_no_kind && table.has(Role::kind))
+            all.names.emplace_back();
+        all.is_fallback = all.names.empty();
         add(all, common);
     } else if (handler.kinds.empty()) {
         throw Error(ErrorCode::invalid_config, "the subscription has no handler: add a kind");
@@ -87,7 +106,7 @@ JobPolicies::JobPolicies(
         const auto owner = kind.is_fallback ? "" : fmt::format("kind \"{}\": ", kind.names.front());
         if (std::ranges::count(kind.middleware, nullptr) > 0)
             throw Error(ErrorCode::invalid_config, owner + "middleware cannot be null");
-        auto policy = overridden(common, kind, owner);
+        auto policy = overridden(inherited(kind.type, owner), kind, owner);
         std::ranges::copy(kind.middleware, std::back_inserter(policy.middleware));
         policy.call = kind.call;
         add(kind, policy);

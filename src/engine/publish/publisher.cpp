@@ -100,9 +100,9 @@ PushResults PublisherCore::State::publish(
     const Jobs& jobs, const PushOptions& options, const Send& send) const {
     if (middleware.empty()) return send(options);
     const auto first = options_of(jobs.describe(0), options, table);
-    PublishCall call{
-        table.name(), first.queue, jobs.count, table.has(Role::headers),
-        are_alike(jobs) ? first : options};
+    const std::string kind = first.kind.value_or("");
+    PublishCall call{table.name(), first.queue, jobs.count, table.has(Role::headers),
+                     options,      {},          kind};
     std::optional<PushResults> results; // not call.ids, which middleware may change
     std::optional<Error> failure;
     call_middleware(0, call, [&] {

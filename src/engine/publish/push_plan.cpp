@@ -50,6 +50,15 @@ PushOptions merged_options(PushOptions own, const PushOptions& common) {
     return own;
 }
 
+bool are_alike(const PublisherCore::Jobs& jobs) {
+    const JobType* const first = jobs.describe(0).type;
+    for (std::size_t i = 0; i < jobs.count; ++i) {
+        const auto job = jobs.describe(i);
+        if (job.type != first || job.options != nullptr) return false;
+    }
+    return true;
+}
+
 void check_unique_push(const PushPlan& plan, std::size_t jobs, const TableSpec& table) {
     require_of_push(
         !table.sharded(),
@@ -58,7 +67,7 @@ void check_unique_push(const PushPlan& plan, std::size_t jobs, const TableSpec& 
     require_of_push(
         plan.unique_keys.size() == jobs && plan.options.size() == 1,
         "unique jobs that are pushed together must each have a key, and the same type and other "
-        "options: push the others separately");
+        "options: push the others separately, in one transaction if they must commit together");
     for (const auto& key : plan.unique_keys)
         require_of_push(
             !key.empty() && key.size() <= sql::max_unique_key_bytes && is_text_id(key),
@@ -74,15 +83,6 @@ void check_unique_push(const PushPlan& plan, std::size_t jobs, const TableSpec& 
 }
 
 } // namespace
-
-bool are_alike(const PublisherCore::Jobs& jobs) {
-    const JobType* const first = jobs.describe(0).type;
-    for (std::size_t i = 0; i < jobs.count; ++i) {
-        const auto job = jobs.describe(i);
-        if (job.type != first || job.options != nullptr) return false;
-    }
-    return true;
-}
 
 std::string queue_of(const JobType& type, const TableSpec& table) {
     return std::string(type.queue.empty() && table.has(Role::queue) ? "default" : type.queue);

@@ -11,9 +11,6 @@ namespace rowq::detail {
 // The queue of a declared type. Empty if it names none and the table has no queue column.
 [[nodiscard]] std::string queue_of(const JobType& type, const TableSpec& table);
 
-// Whether the jobs have the same type, and no options of their own. For at least one job.
-[[nodiscard]] bool are_alike(const PublisherCore::Jobs& jobs);
-
 struct PushPlan {
     std::vector<PushOptions> options;     // one for all jobs, or one for each; without `unique_key`
     std::vector<std::string> unique_keys; // none, or one for each job

@@ -45,7 +45,6 @@ Subscription add_subscription(
     detail::BrokerCore& core, detail::TableSpec table, std::string queue, bool row_mode,
     detail::Handler handler) {
     auto options = std::make_shared<detail::SubscriptionOptions>();
-    if (handler.type != nullptr) apply_job_type(*handler.type, *options);
     owned_core(core).add(
         {std::move(table), std::move(queue), row_mode, std::move(handler), options});
     return detail::Access::make<Subscription>(std::move(options));
@@ -134,13 +133,6 @@ Subscription Broker::add_all_fifo_groups(
 }
 
 namespace detail {
-void apply_job_type(const JobType& type, JobOptions& options) {
-    using namespace std::chrono_literals;
-    options.max_attempts = type.max_attempts;
-    options.timeout = type.timeout;
-    if (type.backoff || type.max_backoff)
-        options.backoff = {type.backoff.value_or(1s), type.max_backoff.value_or(24h)};
-}
 void reject_late_option() {
     throw Error(
         ErrorCode::closed,

@@ -65,6 +65,8 @@ void add_death_rules(const consume::SubscriptionConfig& config, DeathRules& rule
     if (!dead_letter.empty() &&
         std::ranges::count(rules.dead_letters, dead_letter, &sql::DeadLetter::name) == 0)
         rules.dead_letters.push_back({dead_letter, !config.table.moves_dead_letters_to_queue()});
+    if (const auto* type = config.handler.type)
+        rules.kinds_without_hook.insert({config.queue, std::string(type->kind)});
     for (const auto& kind : config.handler.kinds) {
         for (const auto& name : kind.names) {
             if (!kind.death_hook_kind) rules.kinds_without_hook.insert({config.queue, name});

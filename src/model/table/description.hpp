@@ -182,6 +182,7 @@ public:
         std::erase_if(columns_, [&](const TableColumn& column) {
             return column.may_be_missing && catalog.find(column.name) == nullptr;
         });
+        if (!has(Role::kind)) kinds_.clear(); // no job has a kind
         if (catalog.find("unique_slot") == nullptr &&
             !has(Role::unique_slot)) { // an upgrade is halfway through
             std::erase_if(

@@ -47,8 +47,6 @@ sql::InitOptions check_created(db::Database& database, const sql::InitOptions& o
             std::ranges::count(existing.omitted_roles, column.role) == 0)
             difference = fmt::format("it has no column {}", column.name);
     }
-    // SQLite cannot change the type of a column, and stores any bytes in a TEXT column too.
-    if (database.kind() == db::Kind::sqlite) existing.binary_payload |= options.binary_payload;
     if (options.binary_payload && !existing.binary_payload)
         throw Error(
             ErrorCode::schema,

@@ -1,4 +1,5 @@
 // A broker for tests that records handler calls, can advance its clock, and can wait until idle.
+#include "foundation/platform/threads.hpp"
 #include "foundation/runtime/deadline.hpp"
 #include "operations/testing/simulation.hpp"
 
@@ -6,6 +7,7 @@
 #include <rowq/testing.hpp>
 
 #include <algorithm>
+#include <condition_variable>
 #include <limits>
 #include <mutex>
 #include <utility>
@@ -161,13 +163,28 @@ TestBroker TestBroker::for_one_job() const {
             ErrorCode::invalid_config,
             "this broker is running, so its own workers could take the job: call run_handler() before "
             "start(), wait_until_quiet() and advance()");
-    TestBroker single(recorder_->database, recorder_->options);
+    TestBroker single(recorder_->database, BrokerOptions(recorder_->options).grace({}));
     single.replay_after_steps(false);
     return single;
 }
 
-HandlerCall TestBroker::run_once(const Id& job) {
-    run_job(job, WaitPolicy::nowait);
+HandlerCall TestBroker::run_once(const PushResult& pushed, std::chrono::milliseconds limit) {
+    if (pushed.outcome == PushOutcome::duplicate)
+        throw Error(
+            ErrorCode::invalid_config,
+            "an earlier job has this unique key, so the handler would get that one: use another key");
+    const auto deadline = detail::runtime::Deadline::after(limit);
+    const auto watchdog = platform::start_thread("rowq-test", [&](const std::stop_token& stop) {
+        std::mutex mutex;
+        std::unique_lock lock(mutex);
+        std::condition_variable_any stopped;
+        deadline.wait(stopped, lock, stop, [] { return false; });
+        if (!stop.stop_requested()) request_stop();
+    });
+    run_job(pushed.id, WaitPolicy::nowait);
+    if (deadline.has_passed())
+        throw std::runtime_error(
+            "the handler has not settled its job in time; a coroutine needs a thread that runs its executor");
     const auto made = calls();
     if (made.empty())
         throw Error(ErrorCode::not_found, "the job has ended without a call of its handler");

@@ -9,6 +9,7 @@
 #include <rowq/json.hpp>
 #include <rowq/log.hpp>
 #include <rowq/metrics.hpp>
+#include <rowq/receiver.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/testing.hpp>
 #include <rowq/workflow.hpp>

@@ -33,7 +33,8 @@ struct nanobind::detail::type_caster<rowq::Id> {
     bool from_python(handle source, std::uint8_t flags, cleanup_list* cleanup) noexcept {
         make_caster<Either> either;
         if (!either.from_python(source, flags, cleanup)) return false;
-        value = std::visit([](auto& one) { return rowq::Id(std::move(one)); }, either.value);
+        value = std::visit(
+            [](auto& one) { return rowq::Id(std::move(one)); }, static_cast<Either&>(either));
         return true;
     }
     static handle from_cpp(const rowq::Id& id, rv_policy policy, cleanup_list* cleanup) noexcept {

@@ -4,9 +4,6 @@
 // the thread that calls the hooks. A process that has to end before that pushes its notices as jobs.
 #pragma once
 
-#include <rowq/admin.hpp>
-#include <rowq/config.hpp>
-#include <rowq/control.hpp>
 #include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/workflow.hpp>

@@ -76,7 +76,7 @@ def hold_gil(seconds):
 
 def note_death(event):
     with open("runs", "a") as runs:
-        runs.write(f"died:{event.type} {os.getpid()} {event.attempt}\n")
+        runs.write(f"died:{event.kind} {os.getpid()} {event.attempt}\n")
 
 
 @app.task(kind="wait_once", max_attempts=1)

@@ -100,7 +100,7 @@ FOUND = {
         "cli": flags() + flags("work"),
         "toml": keys("") + keys("[[subscription]]")},
     "kind": {
-        "c++": setters("kinds.hpp", "Kind") + setters("job_options.hpp", "Handle"),
+        "c++": setters("kinds.hpp", r"Kind(?! (?:add|insert|otherwise)\b)") + setters("job_options.hpp", "Handle"),
         "toml": keys("[[subscription]]\n[[subscription.kind]]")},
     "schedule": {
         "c++": members("schedule.hpp", "Schedule"),

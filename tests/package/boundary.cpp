@@ -1,4 +1,5 @@
 // Checks that exceptions keep their type between a program and the shared library.
+#include <rowq/json.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/testing.hpp>
 

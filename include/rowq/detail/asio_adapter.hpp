@@ -130,7 +130,7 @@ template <class F, class Job>
 // The threads of one io_context. Its destructor waits for the calls that have begun, because they post to it.
 class CallService final : public net::execution_context::service {
 public:
-    static inline net::execution_context::id id;
+    using key_type = CallService;
 
     explicit CallService(net::execution_context& context) : service(context) {}
 

@@ -3,12 +3,12 @@
 #include "admin_json.hpp"
 #include "output.hpp"
 #include "parsing.hpp"
+#include "resident/message.hpp"
 
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <openssl/evp.h>
 #include <unistd.h>
 
 #include <vector>
@@ -78,11 +78,7 @@ CommandOutput result_output(std::span<const JobResult> results, ResultFormat for
 
 std::string bytes_json_member(std::string_view name, std::string_view bytes) {
     if (is_utf8(bytes)) return fmt::format(R"("{}":{})", name, quote_json(bytes));
-    std::vector<unsigned char> text(bytes.size() / 3 * 4 + 5);
-    const int size = EVP_EncodeBlock(
-        text.data(), reinterpret_cast<const unsigned char*>(bytes.data()),
-        static_cast<int>(bytes.size()));
-    return fmt::format(R"("{}_base64":"{}")", name, std::string(text.begin(), text.begin() + size));
+    return fmt::format(R"("{}_base64":"{}")", name, resident::to_base64(bytes));
 }
 
 std::string parents_json_member(const Delivery& delivery) {

@@ -105,6 +105,7 @@ function(rowq_unity_by_folder target root)
         string(REGEX REPLACE "^platform/.*" "platform" folder ${folder})
         string(REGEX REPLACE "^claim/.*" "claim" folder ${folder})   # too small for a unit each
         string(REGEX REPLACE "^(\\.|exec)$" "cli" folder ${folder})
+        string(REGEX REPLACE "^supervisor$" "resident" folder ${folder})
         string(REGEX REPLACE "^(wiring|sql/workflow)$" "workflow" folder ${folder})
         if(ROWQ_LARGE_UNITS)   # two folders that share a namespace must not share a unit
             string(REGEX REPLACE "^(base|table|lifecycle|sql|db|query|preflight)$" "0" folder ${folder})

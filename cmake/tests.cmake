@@ -132,6 +132,10 @@ if(TARGET rowq_cli)
     add_dependencies(rowq_cli_tests rowq_cli ${helpers})
     add_test(NAME cli.option_names
         COMMAND ${PROJECT_SOURCE_DIR}/tests/cli/option_names.py $<TARGET_FILE:rowq_cli>)
+    foreach(subject Protocol Stopping Replacement Configuration)
+        add_test(NAME resident.${subject} COMMAND
+            ${PROJECT_SOURCE_DIR}/tests/resident/supervisor_test.py $<TARGET_FILE:rowq_cli> ${subject})
+    endforeach()
 endif()
 
 # What the stages check-asan and check-tsan build and run. Their -slow stages cover the rest.

@@ -1,10 +1,13 @@
 // rowq step and rowq job: what the script of a running job asks of its worker.
 #include "commands/commands.hpp"
-#include "exec/call_channel.hpp"
+#include "exec/call_server.hpp"
 #include "foundation/platform/system.hpp"
 #include "foundation/platform/threads.hpp"
 #include "parsing.hpp"
 #include "result_output.hpp"
+#include "standard_streams.hpp"
+
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <spawn.h>
@@ -18,13 +21,14 @@
 #include <cstdlib>
 #include <iostream>
 #include <memory>
-#include <mutex>
 #include <system_error>
 
 namespace rowq::cli {
 
 namespace {
 
+using resident::Json;
+using resident::Members;
 using Words = std::vector<std::string>;
 
 // Returns 0, or the error number.
@@ -50,7 +54,7 @@ int spawn_step_command(Words words, platform::Descriptor output, pid_t& process)
     return error;
 }
 
-// The status is as in a shell. Output that is too long returns at once, for the worker to refuse.
+// The status is as in a shell. Output that is too long returns at once, and makes the job dead.
 CommandOutput run_step_command(const Words& words) {
     auto [reading, writing] = platform::open_pipe("the step cannot be started");
     pid_t process = 0;
@@ -74,36 +78,72 @@ CommandOutput run_step_command(const Words& words) {
     return output;
 }
 
-// `commands` are those of the call's steps. Each runs if the worker asks for it, on a thread of its own.
-CommandOutput ask_worker(Words call, const std::vector<Words>& commands = {}) {
-    const char* const name = std::getenv(worker_socket_variable);
+// Returns a connection to the worker, on which `call` has been sent.
+std::unique_ptr<resident::Channel> send_to_worker(Json call) {
+    const char* const name = std::getenv(resident::worker_socket_variable);
     const char* const secret = std::getenv(job_secret_variable);
     if (name == nullptr || secret == nullptr)
         throw UsageError(fmt::format(
             R"(this works only in a command that "rowq work" runs for a job, and needs its {} and {})",
-            worker_socket_variable, job_secret_variable));
-    const auto channel = CallChannel::connect_to(name);
-    call.insert(call.begin(), secret);
-    channel.send(call);
-    std::mutex sending;
-    const auto attempt = [&](const std::string& index) {
-        try {
-            auto output = run_step_command(commands.at(std::stoul(index)));
-            const std::lock_guard lock(sending);
-            static_cast<void>(CommandOutput{.err = output.err}.print());
-            channel.send({index, std::to_string(output.status), std::move(output.out)});
-        } catch (const std::exception& error) {
-            static_cast<void>(
-                CommandOutput{.err = fmt::format("rowq: {}\n", error.what())}.print());
-            channel.interrupt(); // abandons the call
-        }
-    };
-    std::vector<std::jthread> attempts;
-    auto reply = channel.receive(SIZE_MAX);
-    for (; reply.size() == 1; reply = channel.receive(SIZE_MAX))
-        attempts.push_back(
-            platform::start_thread("rowq-step", [&, index = reply[0]] { attempt(index); }));
-    return {std::stoi(reply.at(0)), std::move(reply.at(1)), std::move(reply.at(2))};
+            resident::worker_socket_variable, job_secret_variable));
+    auto connected = platform::connect_to_local_listener(name);
+    if (!connected)
+        throw std::system_error(
+            errno, std::generic_category(),
+            "the job's worker cannot be reached; it must be running, in this network namespace, "
+            "and be allowed to use Unix sockets");
+    if (!is_own_peer(connected))
+        throw std::runtime_error("this command must run as the same user as the job's worker");
+    auto channel = std::make_unique<resident::Channel>(std::move(connected), SIZE_MAX);
+    call["secret"] = secret;
+    channel->send(call);
+    return channel;
+}
+
+Json read_reply(resident::Channel& channel) try {
+    return channel.receive();
+} catch (const resident::ChannelClosed&) {
+    throw std::runtime_error("the job of this command is not running");
+}
+
+// A script would take an exit status for the failure of its step. So the worker kills the script, and the job is dead.
+[[noreturn]] void report_mistake(const std::string& mistake) {
+    static_cast<void>(read_reply(*send_to_worker({{"type", "halt"}, {"error", mistake}})));
+    throw UsageError(mistake);
+}
+
+// A message cannot carry other bytes as a name, and replacing them could make two names equal.
+const std::string& checked_name(const std::string& name) {
+    if (!is_utf8(name)) report_mistake(fmt::format("the name {} is not UTF-8", printable(name)));
+    return name;
+}
+
+const Words& checked_names(const Words& names) {
+    std::ranges::for_each(names, checked_name);
+    return names;
+}
+
+Json ask_worker(Json call) { return read_reply(*send_to_worker(std::move(call))); }
+
+JobResult read_job_result(const Json& json) {
+    const Members members(json);
+    JobResult result{
+        .id = members.required_text("id"),
+        .value = members.bytes("value"),
+        .error = members.required_text("error")};
+    if (members.flag("has_integer_id"))
+        result.id = parse_number<std::int64_t>(to_string(result.id)).value();
+    for (int i = 0; i <= static_cast<int>(ResultState::expired); ++i) {
+        if (members.text("state") == to_string(ResultState(i))) result.state = ResultState(i);
+    }
+    if (const auto time = members.duration("ended_at")) result.ended_at = Timestamp(*time);
+    return result;
+}
+
+std::vector<JobResult> read_job_results(const Json& reply) {
+    std::vector<JobResult> results;
+    for (const auto& one : reply.at("results")) results.push_back(read_job_result(one));
+    return results;
 }
 
 double parse_progress(std::string_view text) {
@@ -121,29 +161,115 @@ double parse_progress(std::string_view text) {
     return *total > 0 ? *done / *total : 1;
 }
 
-// The worker checks these, because a script would take a usage error for the failure of its step.
+// These are text, because the parser's errors would look like the failure of a step.
 struct StepCommand {
     std::string name, key, max_attempts, backoff, concurrency = "8";
     bool each = false;
     Words words;
 };
 
+Json step_call(const StepCommand& given, const Words& items) {
+    const auto count = [](const std::string& text) { return parse_number<int>(text).value_or(0); };
+    Json call{
+        {"type", "step"},
+        {"name", checked_name(given.name)},
+        {"key", checked_name(given.key)},
+        {"concurrency", count(given.concurrency)}};
+    if (given.each) call["parallel"] = checked_names(items);
+    if (!given.max_attempts.empty()) call["max_attempts"] = count(given.max_attempts);
+    if (given.backoff.empty()) return call;
+    const auto dots = given.backoff.find("..");
+    if (dots == std::string::npos)
+        report_mistake("--backoff: write the first and the longest delay, as in 1s..1h");
+    call["backoff"] = given.backoff.substr(0, dots);
+    call["max_backoff"] = given.backoff.substr(dots + 2);
+    return call;
+}
+
+// The status and the output are the details of a failure.
+Json report_of_attempt(std::size_t index, const CommandOutput& output) {
+    if (output.out.size() > max_value_bytes)
+        report_mistake(
+            "a step's output exceeds the limit of 1 MiB: print the location of large data instead");
+    Json report{{"type", output.status == 0 ? "step_done" : "step_failed"}, {"index", index}};
+    if (output.status == 0) {
+        resident::put_bytes(report, "value", output.out);
+        return report;
+    }
+    constexpr std::size_t max_output_bytes = 10'000; // fits the details even if all are escaped
+    const Json details{
+        {"status", output.status}, {"output", output.out.substr(0, max_output_bytes)}};
+    report["message"] = fmt::format("exit status {}", output.status);
+    report["details"] = details.dump(-1, ' ', false, Json::error_handler_t::replace);
+    report["outcome"] = output.status == job_dead ? "dead_letter" : "retry";
+    return report;
+}
+
+// Runs each command that the worker asks for, on a thread of its own. Returns how the steps have ended.
+Json attempt_steps(Json call, const std::vector<Words>& commands) {
+    const auto channel = send_to_worker(std::move(call));
+    const auto attempt = [&](std::size_t index) {
+        try {
+            const auto output = run_step_command(commands.at(index));
+            print_error(output.err);
+            channel->send(report_of_attempt(index, output));
+        } catch (const std::exception& error) {
+            print_error(fmt::format("rowq: {}\n", error.what()));
+            channel->interrupt(); // abandons the call
+        }
+    };
+    std::vector<std::jthread> attempts;
+    for (;;) {
+        const auto reply = read_reply(*channel);
+        if (reply.contains("results")) return reply["results"];
+        for (const std::size_t index : reply.at("attempt"))
+            attempts.push_back(platform::start_thread("rowq-step", [&, index] { attempt(index); }));
+    }
+}
+
+// A final failure has the status that makes a job dead, so a script with `set -e` ends as any handler would.
+CommandOutput output_of_steps(const Words& names, const Json& results, bool as_json) {
+    CommandOutput all;
+    for (std::size_t i = 0; i < results.size(); ++i) {
+        int status = 0;
+        auto output = Members(results[i]).bytes("value").value_or("");
+        if (results[i].contains("failure")) {
+            const Members failure(results[i]["failure"]);
+            const auto details = Json::parse(failure.required_text("details"), nullptr, false);
+            status = details.is_object() ? details.value("status", 1) : 1;
+            if (details.is_object()) output = details.value("output", "");
+            all.status = job_dead;
+            all.err += printable(fmt::format(
+                           "rowq: step \"{}\" has failed for good: {}",
+                           failure.required_text("step"), failure.required_text("message"))) +
+                       '\n';
+        }
+        all.out += !as_json
+                       ? output
+                       : fmt::format(
+                             "{{{},\"status\":{},{}}}\n", bytes_json_member("name", names.at(i)),
+                             status, bytes_json_member("output", output));
+    }
+    return all;
+}
+
 CommandOutput run_steps(StepCommand given, bool as_json) {
     auto& words = given.words;
     if (!words.empty() && words.front() == "--") words.erase(words.begin());
     if (words.empty() || words.front().starts_with("--"))
-        return ask_worker({"mistake", "write a step as: rowq step [OPTIONS] NAME -- COMMAND"});
-    Words call{given.each ? "each" : "step", given.name,    given.key,
-               given.max_attempts,           given.backoff, given.concurrency,
-               as_json ? "json" : ""};
-    if (!given.each) return ask_worker(call, {words});
-    std::vector<Words> commands;
-    for (std::string item; std::getline(std::cin, item);) {
+        report_mistake("write a step as: rowq step [OPTIONS] NAME -- COMMAND");
+    Words names{given.name};
+    std::vector<Words> commands{words};
+    if (given.each) {
+        names.clear();
+        commands.clear();
+    }
+    for (std::string item; given.each && std::getline(std::cin, item);) {
         if (item.empty()) continue;
-        call.push_back(item);
+        names.push_back(item);
         commands.emplace_back(words).push_back(item);
     }
-    return ask_worker(call, commands);
+    return output_of_steps(names, attempt_steps(step_call(given, names), commands), as_json);
 }
 
 struct JobCall {
@@ -153,6 +279,44 @@ struct JobCall {
     bool raw = false;
 };
 
+CommandOutput wait_for(std::string type, const JobCall& given, bool as_json) {
+    std::ranges::replace(type, '-', '_');
+    Json call{
+        {"type", type},
+        {"name", checked_name(given.name)},
+        {"events", checked_names(given.events)},
+        {"signals", checked_names(given.signals)},
+        {"jobs", checked_names(given.ids)}};
+    if (given.timeout != "never") call["timeout"] = given.timeout;
+    const auto reply = ask_worker(call);
+    const Members members(reply);
+    if (members.flag("timed_out")) return {job_pending};
+    const auto value = members.bytes("value").value_or("");
+    if (!members.has("winner")) return {job_done, value};
+
+    CommandOutput output;
+    if (members.has("result"))
+        output = result_output(std::array{read_job_result(reply["result"])}, ResultFormat::raw);
+    const auto name = members.required_text("name");
+    output.out =
+        !as_json ? name + '\n'
+                 : fmt::format(
+                       "{{{},{},{}}}\n", bytes_json_member("type", members.required_text("winner")),
+                       bytes_json_member("name", name), bytes_json_member("value", value));
+    return output;
+}
+
+// A failed parent is no error, because the job has asked to run anyway. A missing value is,
+// because the script would go on with incomplete input.
+CommandOutput parents_output(ResultFormat format) {
+    const auto results = read_job_results(ask_worker({{"type", "parents"}}));
+    auto output = result_output(results, format);
+    output.status = format != ResultFormat::json && std::ranges::any_of(results, was_omitted)
+                        ? job_dead
+                        : job_done;
+    return output;
+}
+
 void add_job_waits(
     CLI::App& job, const std::shared_ptr<JobCall>& call, const GlobalOptions& globals) {
     auto* sleep = job.add_subcommand("sleep", "Wait for a time, without holding a worker");
@@ -160,20 +324,17 @@ void add_job_waits(
     sleep->add_option("NAME", call->name, "A name for this sleep, as for a step")->required();
     sleep->add_option("DURATION", call->duration, "Counted from when the job first got here")
         ->required();
-    sleep->callback([call] { exit_with(ask_worker({"sleep", call->name, call->duration})); });
+    sleep->callback([call] {
+        ask_worker(
+            {{"type", "sleep"}, {"name", checked_name(call->name)}, {"duration", call->duration}});
+    });
 
     const auto add_wait = [&](const char* verb, const char* about, const char* name_help) {
         auto* wait = job.add_subcommand(verb, about);
         wait->add_option("NAME", call->name, name_help)->required();
         wait->add_option(
             "--timeout", call->timeout, "Exit with 75 after this time. Default: never");
-        wait->callback([&globals, call, verb] {
-            Words words{verb, call->name, call->timeout, globals.json ? "json" : ""};
-            for (const auto& one : call->events) words.insert(words.end(), {"event", one});
-            for (const auto& one : call->signals) words.insert(words.end(), {"signal", one});
-            for (const auto& one : call->ids) words.insert(words.end(), {"job", one});
-            exit_with(ask_worker(words));
-        });
+        wait->callback([&globals, call, verb] { exit_with(wait_for(verb, *call, globals.json)); });
         return wait;
     };
     add_wait("wait-for-event", "Wait for an event, and print its value", "The event's name")
@@ -201,7 +362,11 @@ void add_job_waits(
     group->footer("Exits with 65 if a member has failed or the group was cancelled.\n"
                   "Example:\n  rowq job wait-for-job-group \"parts-$ROWQ_ID\"");
     group->add_option("NAME", call->name, "The group's name")->required();
-    group->callback([call] { exit_with(ask_worker({"wait-for-job-group", call->name})); });
+    group->callback([call] {
+        const auto reply =
+            ask_worker({{"type", "wait_for_job_group"}, {"name", checked_name(call->name)}});
+        exit_with({reply.at("succeeded") ? job_done : job_dead});
+    });
 }
 
 void add_job_changes(CLI::App& job, const std::shared_ptr<JobCall>& call) {
@@ -215,10 +380,15 @@ void add_job_changes(CLI::App& job, const std::shared_ptr<JobCall>& call) {
     for (auto* command : {added, removed}) {
         command->add_option("NAME", call->name, "Its name")->required();
         command->add_option("--key", call->key, "Its key, if it has one");
-        command->callback([call, command] {
-            exit_with(ask_worker({command->get_name(), call->name, call->key}));
-        });
     }
+    const auto declare = [call](const char* type) {
+        return ask_worker(
+            {{"type", type}, {"name", checked_name(call->name)}, {"key", checked_name(call->key)}});
+    };
+    added->callback([declare] { exit_with({declare("added").at("applies") ? 0 : 1}); });
+    removed->callback([declare] {
+        exit_with({0, declare("removed").at("was_done") ? "done\n" : ""});
+    });
 }
 
 void add_job_results(
@@ -232,14 +402,19 @@ void add_job_results(
     auto* parents = job.add_subcommand(
         "parents", "Print the results of the jobs in --after and --after-job-group");
     parents->footer("Example:\n  rowq job parents --json | jq -r .value");
-    for (auto* command : {await, parents}) {
+    for (auto* command : {await, parents})
         command->add_flag("--raw", call->raw, "Add no newlines between the values");
-        command->callback([&globals, call, command] {
-            Words words{command->get_name(), globals.json ? "json" : call->raw ? "raw" : "lines"};
-            words.insert(words.end(), call->ids.begin(), call->ids.end());
-            exit_with(ask_worker(words));
-        });
-    }
+    const auto format = [&globals, call] {
+        return globals.json ? ResultFormat::json
+               : call->raw  ? ResultFormat::raw
+                            : ResultFormat::lines;
+    };
+    await->callback([call, format] {
+        const auto reply =
+            ask_worker({{"type", "wait_for_jobs"}, {"jobs", checked_names(call->ids)}});
+        exit_with(result_output(read_job_results(reply), format()));
+    });
+    parents->callback([format] { exit_with(parents_output(format())); });
 }
 
 } // namespace
@@ -288,8 +463,10 @@ void add_job(CLI::App& app, const GlobalOptions& globals) {
     progress->add_option("FRACTION", call->fraction, "Such as 0.25, 25% or 3/12")->required();
     progress->add_option("MESSAGE", call->message, "Shown with it; cut to 200 bytes");
     progress->callback([call] {
-        exit_with(ask_worker(
-            {"progress", fmt::to_string(parse_progress(call->fraction)), call->message}));
+        ask_worker(
+            {{"type", "progress"},
+             {"fraction", parse_progress(call->fraction)},
+             {"message", call->message}});
     });
 }
 

@@ -4,6 +4,7 @@
 #include "commands/work_command.hpp"
 #include "foundation/platform/memory.hpp"
 #include "option_flags.hpp"
+#include "parsing.hpp"
 
 #include <algorithm>
 #include <array>
@@ -22,6 +23,7 @@ constexpr const char* work_footer =
     "and ROWQ_HEADERS in its environment. Exit status 0 completes the job and 65 makes it dead. Any\n"
     "other status retries it with backoff. For another outcome, write \"retry_after 5m\", \"snooze 5m\"\n"
     "or \"drop\" to the file $ROWQ_OUTCOME.\n"
+    "With --resident, the command stays, and gets its jobs through a client of the handler protocol.\n"
     "With --post, a 2xx status completes the job; 408, 409, 429, 5xx and a missing or incomplete response\n"
     "retry it; any other status makes it dead. While rowq cannot connect, jobs wait and use no attempts.\n"
     "If a job keeps its result, that is the command's standard output, or the response's body.\n"
@@ -29,6 +31,7 @@ constexpr const char* work_footer =
     "5 (cannot be claimed), 6 (interrupted), 7 (dropped), 8 (snoozed) or 9 (waiting).\n"
     "Examples:\n"
     "  rowq work --exec ./resize.sh --queue images --workers 4 --max-attempts 5 --backoff 10s..1h\n"
+    "  rowq work --exec 'node worker.mjs' --resident --workers 8 --max-memory 500MB\n"
     "  rowq work --post https://example.org/hook --queue urgent --queue bulk --workers 8\n"
     "  rowq work --config rowq.toml --id 17";
 
@@ -117,6 +120,36 @@ void add_input_options(CLI::App& work, Config::Subscription& options) {
     work.add_flag(
         "--with-parents", options.handler.with_parents,
         "Pass a JSON object with the payload and the parents' results");
+}
+
+void add_resident_options(CLI::App& work, Config::Handler& handler) {
+    work.option_defaults()->group("Resident processes");
+    work.add_flag(
+            "--resident", handler.resident,
+            "Keep the command running, and send it one job after the other")
+        ->needs("--exec")
+        ->excludes("--batch", "--with-parents");
+    const auto add = [&](const char* flag, const char* type, auto& member, auto parse,
+                         const char* help) {
+        const auto store = [&member, flag, parse](const std::string& given) {
+            member = parse_option(flag, parse, given);
+        };
+        work.add_option_function<std::string>(flag, store, help)
+            ->type_name(type)
+            ->needs("--resident");
+    };
+    const auto parse_count = +[](std::string_view text) {
+        if (const auto count = parse_number<std::size_t>(text); count > 0U) return *count;
+        throw Error(ErrorCode::invalid_config, "write a whole number of at least 1");
+    };
+    add("--processes", "INT", handler.processes, parse_count,
+        "Spread the workers over this many processes. Default: one for each");
+    add("--max-jobs", "INT", handler.max_jobs, parse_count,
+        "Replace a process after this many jobs. Default: never");
+    add("--max-memory", "SIZE", handler.max_memory, rowq::parse_size,
+        "Replace a process that uses more after a job, such as 500MB.\nDefault: never");
+    add("--kill-after", "DURATION", handler.kill_after, &rowq::parse_duration,
+        "Kill a process this long after asking it to stop a job. Default: 5s");
 }
 
 void add_request_options(CLI::App& work, Config::Handler& handler) {
@@ -237,6 +270,7 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
     add_subscription_options(*work, *command);
     add_one_job_options(*work, *command);
     add_input_options(*work, command->options);
+    add_resident_options(*work, command->options.handler);
     add_request_options(*work, command->options.handler);
     work->callback([&globals, command, work] { run_parsed(*work, globals, *command); });
 }

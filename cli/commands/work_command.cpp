@@ -4,7 +4,7 @@
 #include "commands/relay.hpp"
 #include "commands/work_listener.hpp"
 #include "commands/work_observer.hpp"
-#include "commands/work_subscriptions.hpp"
+#include "commands/work_residents.hpp"
 #include "connection_options.hpp"
 #include "listen_option.hpp"
 #include "output.hpp"
@@ -148,6 +148,20 @@ auto when_server_has_room(const WorkCommand& command, WorkObserver& observer, co
         }
 }
 
+// Handlers are asked to stop when the grace period ends. The broker must keep their jobs until they are killed.
+std::chrono::milliseconds time_to_kill(const Config& config, const WorkCommand& command) {
+    std::chrono::milliseconds longest = 3'500ms; // for a command that is not resident
+    auto subscriptions = config.subscriptions;
+    subscriptions.push_back(command.options);
+    for (const auto& subscription : subscriptions) {
+        for (const auto& one : all_job_options(subscription)) {
+            const auto limit = one.handler.kill_after.value_or(resident::default_kill_after);
+            if (is_resident(one)) longest = std::max(longest, limit + 5s);
+        }
+    }
+    return longest;
+}
+
 int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
     using Verbosity = WorkObserver::Verbosity;
     const auto verbosity = globals.quiet     ? Verbosity::errors_only
@@ -161,14 +175,20 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
     const Watchdog watchdog; // forks, so it must precede all threads and sockets
     limit_writes_after_stop_signal();
     CallServer calls;
-    const HandlerContext context{globals, watchdog, calls, config.grace.value_or(30s), [observer] {
-                                     return observer->stopping();
-                                 }};
-    // ShellHandler terminates commands when the grace period ends. Give it time to reach SIGKILL.
-    auto options = broker_options(globals).grace(context.grace + 3'500ms);
-    options.clock(database_clock).observer(observer);
     const auto metrics = endpoint ? std::make_shared<Metrics>(observer) : nullptr;
-    if (metrics) options.observer(metrics);
+    const HandlerContext context{
+        globals,
+        watchdog,
+        calls,
+        config.grace.value_or(30s),
+        [observer] { return observer->stopping(); },
+        std::make_shared<resident::Settlements>(
+            metrics ? std::shared_ptr<Observer>(metrics) : observer),
+        [observer](LogLevel level, const std::string& text) {
+            observer->log({level, text});
+        }};
+    auto options = broker_options(globals).grace(context.grace + time_to_kill(config, command));
+    options.clock(database_clock).observer(context.settlements);
     Broker broker(without_file_creation(globals.db), options);
     // Listen before the first use of the database, so that probes answer while that hangs.
     std::optional<WorkListener> listener;
@@ -184,9 +204,10 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
         command, *observer, [&] { return work_subscriptions(broker, globals, command); });
     if (listener && config.backlog_refresh)
         watch_backlogs(*listener, subscriptions, *config.backlog_refresh);
+    const Residents residents(subscriptions, context, command.id || command.check);
     for (const auto& work : subscriptions) {
         auto added = command.relays ? add_relay_subscription(broker, work, command.check)
-                                    : add_subscription(broker, work, context);
+                                    : add_subscription(broker, work, context, residents);
         added.drain(command.drain);
     }
     for (const auto& [name, limit] : config.limits)

@@ -1,5 +1,6 @@
 #include "commands/work_subscriptions.hpp"
 
+#include "commands/work_residents.hpp"
 #include "connection_options.hpp"
 #include "exec/shell_handler.hpp"
 #include "post/post_handler.hpp"
@@ -31,13 +32,6 @@ using JobHandler = std::function<Outcome(const ShellHandler::Payload&, const Del
 
 bool has_handler(const Config::JobOptions& options) {
     return options.handler.exec || options.handler.post;
-}
-
-// The subscription's kinds, and the subscription itself if it takes the remaining jobs.
-std::vector<Config::JobOptions> all_job_options(const Config::Subscription& subscription) {
-    std::vector<Config::JobOptions> all(subscription.kinds.begin(), subscription.kinds.end());
-    if (has_handler(subscription) || all.empty()) all.push_back(subscription);
-    return all;
 }
 
 // Leaves only the handlers for these kinds and their aliases, and the subscriptions that have one.
@@ -145,28 +139,6 @@ std::vector<WorkSubscription> from_file(const GlobalOptions& globals, const Work
     return all;
 }
 
-void check_job_options(const WorkSubscription& work, const Config::JobOptions& options) {
-    const auto& handler = options.handler;
-    if (!has_handler(options))
-        reject_options(
-            options,
-            fmt::format(
-                R"(a {} needs the command that it runs, or a URL: exec = ".." or post = "..")",
-                work.options.kinds.empty() ? "subscription" : "kind"));
-    if (handler.exec && !handler.cwd.empty() && access((handler.cwd + "/.").c_str(), X_OK) != 0)
-        reject_options(
-            options, fmt::format("cwd: {} is not a folder that this user can enter", handler.cwd));
-    if (work.table.has_dead_state() || !work.options.dead_letter.empty()) return;
-    if (!handler.post && options.max_attempts.value_or(unlimited_attempts) == unlimited_attempts)
-        return;
-    reject_options(
-        options,
-        fmt::format(
-            "{} has no failed_at column or dead status to keep the jobs that {}: describe one, or set {}",
-            work.table.name(), handler.post ? "the server rejects" : "use up their attempts",
-            options.location.empty() ? "--dead-letter" : "dead_letter"));
-}
-
 // Requests get the creation time as a header of the job. It then counts towards the idempotency key,
 // and tells apart equal jobs with a reused id or from different databases.
 Table<void> table_to_read(const WorkSubscription& work) {
@@ -183,6 +155,8 @@ Table<void> table_to_read(const WorkSubscription& work) {
 
 // A command that calls rowq must find the same files from its own working directory.
 void pass_on_locations(const GlobalOptions& globals, Command& command) {
+    if (globals.config.starts_with("/dev/fd/"))
+        return; // it can read neither that file nor its `db`
     if (std::filesystem::is_regular_file(globals.config))
         command.environment["ROWQ_CONFIG"] = std::filesystem::absolute(globals.config).string();
     const auto file = database_info(globals.db).file;
@@ -194,22 +168,16 @@ void pass_on_locations(const GlobalOptions& globals, Command& command) {
 }
 
 ShellHandler shell_handler(
-    const WorkSubscription& work, const Config::JobOptions& options,
-    const HandlerContext& context) {
-    Command command;
-    command.shell_text = options.handler.exec.value();
-    command.cwd = options.handler.cwd;
+    const WorkSubscription& work, const Config::JobOptions& options, const HandlerContext& context,
+    std::shared_ptr<resident::JobTable> table) {
+    auto command = command_of(options, context.globals);
     command.timeout = options.timeout;
-    command.stdout_to_stderr = context.globals.json;
     if (context.globals.log_format == LogFormat::json) command.json_line = LogLine();
-    pass_on_locations(context.globals, command);
-    for (const auto& name : secret_variables(context.globals)) command.environment[name].reset();
-    for (const auto& [name, value] : options.handler.env) command.environment[name] = value;
     return {
         context.watchdog,
         context.calls,
-        {std::move(command), context.grace, context.is_stopping, work.options.row_json,
-         options.handler.with_parents}};
+        {std::move(command), context.grace, context.is_stopping, std::move(table),
+         work.options.row_json, options.handler.with_parents}};
 }
 
 // A URL and the certificates to trust there. Both are empty for a command.
@@ -220,15 +188,21 @@ EndpointKey endpoint_key(const Config::JobOptions& options) {
     return {options.handler.post, options.handler.ca_file};
 }
 
-// The endpoints of one subscription. If all its jobs need the same one, an outage stops its claims and
-// leaves the backlog untouched. Otherwise the claims go on, for the sake of the other kinds.
+// The endpoints and resident commands of one subscription. While all its jobs need one that is down, its claims stop
+// and leave the backlog untouched. Otherwise the claims go on, for the sake of the other kinds.
 class Endpoints {
 public:
-    explicit Endpoints(const Config::Subscription& subscription) {
+    Endpoints(const Config::Subscription& subscription, const Residents& residents) {
         std::set<EndpointKey> keys;
+        std::set<const resident::Supervisor*> supervisors;
         const auto handlers = all_job_options(subscription);
-        for (const auto& one : handlers) keys.insert(endpoint_key(one));
-        stops_claims_ = keys.size() == 1;
+        for (const auto& one : handlers) {
+            keys.insert(endpoint_key(one));
+            if (is_resident(one) && supervisors.insert(&residents.of(one)).second)
+                problems_.push_back(residents.of(one).problem_reader());
+        }
+        stops_claims_ =
+            keys.size() == 1 && (supervisors.empty() || std::ranges::all_of(handlers, is_resident));
         for (const auto& one : handlers) try {
                 if (!one.handler.exec && !all_.contains(endpoint_key(one)))
                     all_[endpoint_key(one)] = std::make_shared<post::Reachability>(
@@ -236,6 +210,8 @@ public:
             } catch (const UsageError& error) {
                 reject_options(one, error.what());
             }
+        for (const auto& [key, endpoint] : all_)
+            problems_.emplace_back([one = endpoint] { return one->problem(); });
     }
 
     [[nodiscard]] const std::shared_ptr<post::Reachability>& of(
@@ -244,33 +220,36 @@ public:
     }
 
     Subscription report_to(Subscription subscription) const {
-        if (all_.empty()) return subscription;
-        const auto problems = [all = all_] {
+        if (problems_.empty()) return subscription;
+        subscription.destination_error([readers = problems_] {
             std::string text;
-            for (const auto& entry : all) {
-                if (const auto problem = entry.second->problem(); !problem.empty())
+            for (const auto& read : readers) {
+                if (const auto problem = read(); !problem.empty())
                     text += (text.empty() ? "" : "; ") + problem;
             }
             return text;
-        };
-        subscription.destination_error(problems);
+        });
         if (!stops_claims_) return subscription;
-        const auto check = [problems] {
-            if (const auto text = problems(); !text.empty()) throw Error(ErrorCode::connect, text);
+        const auto check = [readers = problems_] {
+            std::string problem;
+            if (std::ranges::none_of(
+                    readers, [&](const auto& read) { return (problem = read()).empty(); }))
+                throw Error(ErrorCode::connect, problem);
         };
         return subscription.readiness_check(check, /*while_idle=*/false);
     }
 
 private:
     std::map<EndpointKey, std::shared_ptr<post::Reachability>> all_;
+    std::vector<std::function<std::string()>> problems_;
     bool stops_claims_ = false;
 };
 
 JobHandler command_or_endpoint(
     const WorkSubscription& work, const Config::JobOptions& options, const HandlerContext& context,
-    const Endpoints& endpoints) try {
+    const Endpoints& endpoints, const std::shared_ptr<resident::JobTable>& table) try {
     if (options.handler.exec)
-        return [shell = shell_handler(work, options, context)](
+        return [shell = shell_handler(work, options, context, table)](
                    const auto& payload, const auto& job) { return shell.run(payload, job); };
     const auto endpoint = std::make_shared<post::PostHandler>(post::PostHandler::Config{
         .options = options.handler,
@@ -288,8 +267,8 @@ JobHandler command_or_endpoint(
 
 JobHandler job_handler(
     const WorkSubscription& work, const Config::JobOptions& options, const HandlerContext& context,
-    const Endpoints& endpoints) {
-    auto handler = command_or_endpoint(work, options, context, endpoints);
+    const Endpoints& endpoints, const std::shared_ptr<resident::JobTable>& table) {
+    auto handler = command_or_endpoint(work, options, context, endpoints, table);
     if (!options.handler.with_parents) return handler;
     return [handler, is_row = work.options.row_json](
                const ShellHandler::Payload& payload, const Delivery& job) {
@@ -308,6 +287,49 @@ Options without_timeout(Options options) {
 }
 
 } // namespace
+
+std::vector<Config::JobOptions> all_job_options(const Config::Subscription& subscription) {
+    std::vector<Config::JobOptions> all(subscription.kinds.begin(), subscription.kinds.end());
+    if (has_handler(subscription) || all.empty()) all.push_back(subscription);
+    return all;
+}
+
+void check_job_options(const WorkSubscription& work, const Config::JobOptions& options) {
+    const auto& handler = options.handler;
+    if (!has_handler(options))
+        reject_options(
+            options,
+            fmt::format(
+                R"(a {} needs the command that it runs, or a URL: exec = ".." or post = "..")",
+                work.options.kinds.empty() ? "subscription" : "kind"));
+    if (handler.exec && !handler.cwd.empty() && access((handler.cwd + "/.").c_str(), X_OK) != 0)
+        reject_options(
+            options, fmt::format("cwd: {} is not a folder that this user can enter", handler.cwd));
+    if (is_resident(options) && (work.options.batch || handler.with_parents))
+        reject_options(
+            options,
+            "a resident process takes one job at a time, and asks for its parents: remove batch and with_parents");
+    if (work.table.has_dead_state() || !work.options.dead_letter.empty()) return;
+    if (!handler.post && options.max_attempts.value_or(unlimited_attempts) == unlimited_attempts)
+        return;
+    reject_options(
+        options,
+        fmt::format(
+            "{} has no failed_at column or dead status to keep the jobs that {}: describe one, or set {}",
+            work.table.name(), handler.post ? "the server rejects" : "use up their attempts",
+            options.location.empty() ? "--dead-letter" : "dead_letter"));
+}
+
+Command command_of(const Config::JobOptions& options, const GlobalOptions& globals) {
+    Command command;
+    command.shell_text = options.handler.exec.value();
+    command.cwd = options.handler.cwd;
+    command.stdout_to_stderr = globals.json;
+    pass_on_locations(globals, command);
+    for (const auto& name : secret_variables(globals)) command.environment[name].reset();
+    for (const auto& [name, value] : options.handler.env) command.environment[name] = value;
+    return command;
+}
 
 void reject_options(const Config::JobOptions& options, const std::string& problem) {
     if (options.location.empty()) throw UsageError(problem);
@@ -335,31 +357,37 @@ std::vector<WorkSubscription> work_subscriptions(
 }
 
 Subscription add_subscription(
-    Broker& broker, WorkSubscription work, const HandlerContext& context) {
+    Broker& broker, WorkSubscription work, const HandlerContext& context,
+    const Residents& residents) {
+    residents.add_kinds(work);
     auto& options = work.options;
     for (const auto& one : all_job_options(options)) check_job_options(work, one);
     if (!work.table.has(Role::payload)) options.row_json = true;
-    const Endpoints endpoints(options);
+    const Endpoints endpoints(options, residents);
+    const auto jobs = std::make_shared<resident::JobTable>(broker, work.table);
+    const auto handler_of = [&](const Config::JobOptions& one,
+                                const std::string& kind) -> JobHandler {
+        if (!is_resident(one)) return job_handler(work, one, context, endpoints, jobs);
+        return residents.of(one).workers->handler(kind, one, jobs);
+    };
     const auto subscribe = [&, table = table_to_read(work)](const auto& handler, auto codec) {
         return endpoints.report_to(without_timeout(options).apply_to(
             options.all_queues ? broker.subscribe(table, all_queues, handler, codec)
                                : broker.subscribe(table, options.queue, handler, codec)));
     };
     if (options.batch) {
-        const auto run_batch = [shell = shell_handler(work, options, context)](
+        const auto run_batch = [shell = shell_handler(work, options, context, jobs)](
                                    std::span<const ShellHandler::Payload> payloads,
                                    std::span<const Delivery> deliveries) {
             return shell.run_batch(payloads, deliveries);
         };
         return subscribe(run_batch, Utf8Text{});
     }
-    if (options.kinds.empty())
-        return subscribe(job_handler(work, options, context, endpoints), nullptr);
+    if (options.kinds.empty()) return subscribe(handler_of(options, ""), nullptr);
     Kinds kinds;
     for (const auto& kind : options.kinds)
-        without_timeout(kind).apply_to(
-            kinds.add(kind.name, job_handler(work, kind, context, endpoints)));
-    if (has_handler(options)) kinds.otherwise(job_handler(work, options, context, endpoints));
+        without_timeout(kind).apply_to(kinds.add(kind.name, handler_of(kind, kind.name)));
+    if (has_handler(options)) kinds.otherwise(handler_of(options, ""));
     return subscribe(kinds, nullptr);
 }
 

@@ -4,6 +4,7 @@
 #include "commands/work_command.hpp"
 #include "exec/call_server.hpp"
 #include "exec/watchdog.hpp"
+#include "resident/settlements.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -25,7 +26,22 @@ struct HandlerContext {
     CallServer& calls;
     std::chrono::milliseconds grace;
     std::function<bool()> is_stopping;
+    std::shared_ptr<resident::Settlements> settlements;
+    std::function<void(LogLevel, const std::string&)> log;
 };
+
+class Residents;
+
+// The subscription's kinds, and the subscription itself if it takes the remaining jobs.
+[[nodiscard]] std::vector<Config::JobOptions> all_job_options(
+    const Config::Subscription& subscription);
+[[nodiscard]] inline bool is_resident(const Config::JobOptions& options) {
+    return options.handler.exec && options.handler.resident;
+}
+// Throws if the handler does not fit its subscription.
+void check_job_options(const WorkSubscription& work, const Config::JobOptions& options);
+// Returns what all runs of a handler's command have in common.
+[[nodiscard]] Command command_of(const Config::JobOptions& options, const GlobalOptions& globals);
 
 // Throws an error about the command line, or about the entry of the file that has these options.
 [[noreturn]] void reject_options(const Config::JobOptions& options, const std::string& problem);
@@ -39,7 +55,9 @@ struct HandlerContext {
     Broker& broker, const GlobalOptions& globals, const WorkCommand& command);
 
 // Subscribes with handlers that run the commands or send the requests. Throws if one is invalid.
-Subscription add_subscription(Broker& broker, WorkSubscription work, const HandlerContext& context);
+Subscription add_subscription(
+    Broker& broker, WorkSubscription work, const HandlerContext& context,
+    const Residents& residents);
 
 // Throws if a command starts with the path of a program that cannot be run.
 void check_programs(const WorkSubscription& work);

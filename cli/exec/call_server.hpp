@@ -1,11 +1,15 @@
 // Carries out the `rowq step` and `rowq job` calls of running commands. Only the worker holds a
 // job's claim, so it makes the calls to Workflow on their behalf.
+//
+// Each of those commands connects anew, and sends the calls of the handler protocol. Its first message has the
+// job's secret. The socket has a random name, but anyone may be able to reach it, so both ends check the other's user.
 #pragma once
 
 #include "acceptor.hpp"
-#include "exec/call_channel.hpp"
 #include "exec/run_command.hpp"
 #include "foundation/platform/sockets.hpp"
+#include "resident/channel.hpp"
+#include "resident/dispatcher.hpp"
 
 #include <rowq/delivery.hpp>
 
@@ -17,6 +21,11 @@
 #include <string>
 
 namespace rowq::cli {
+
+inline constexpr const char* job_secret_variable = "ROWQ_JOB_SECRET";
+
+// Whether the other end of a Unix socket belongs to this user.
+[[nodiscard]] bool is_own_peer(const platform::Descriptor& socket);
 
 // Returns 32 hexadecimal digits that cannot be guessed. Throws HandlerNotStarted.
 [[nodiscard]] std::string unguessable_name();
@@ -38,7 +47,8 @@ public:
     public:
         // Sets the command's variables and kill switch.
         Registration(
-            CallServer& server, Command& command, std::span<const Delivery> jobs, bool is_batch);
+            CallServer& server, Command& command, std::span<const Delivery> jobs, bool is_batch,
+            std::shared_ptr<resident::JobTable> table);
         ~Registration();
         Registration(const Registration&) = delete;
         Registration& operator=(const Registration&) = delete;
@@ -53,12 +63,12 @@ public:
     };
 
 private:
-    void serve(const std::shared_ptr<CallChannel>& channel);
+    void serve(const std::shared_ptr<resident::Channel>& channel);
 
     platform::LocalListener listener_{"rowq." + unguessable_name()};
     std::mutex mutex_;
     std::map<std::string, std::shared_ptr<Caller>> callers_; // by secret; guarded by mutex_
-    std::optional<Acceptor<CallChannel>> acceptor_;
+    std::optional<Acceptor<resident::Channel>> acceptor_;
 };
 
 } // namespace rowq::cli

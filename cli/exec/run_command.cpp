@@ -14,6 +14,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <stdexcept>
 #include <system_error>
 #include <vector>
@@ -57,37 +58,6 @@ std::vector<std::string> merged_environment(const Command& command) {
     return merged;
 }
 
-// Returns the process, whose id is also that of its session. An empty `output` is inherited.
-//
-// The input is a file. A pipe would be unsafe: if the worker died while writing, the command would
-// mistake the truncated payload for a complete one.
-pid_t start_command(
-    const Watchdog& watchdog, const Command& command, const platform::Descriptor& output,
-    const platform::Descriptor& error_output) {
-    const auto input = platform::read_only_file(command.input);
-    if (!input)
-        throw std::system_error(
-            errno, std::generic_category(), "cannot store the payload for the command's stdin");
-    const auto [process, error] = platform::spawn(
-        {.text = command.shell_text,
-         .environment = merged_environment(command),
-         .cwd = command.cwd,
-         .input = input.get(),
-         .output = output.get(),
-         .error_output = error_output.get(),
-         .first_private_descriptor = watchdog.first_private_fd(),
-         .has_own_session = true,
-         .announce_to = watchdog.pipe()});
-    if (error == 0) return process;
-    if (process > 0) {
-        watchdog.unregister(process);
-        waitpid(process, nullptr, 0);
-    }
-    throw std::system_error(
-        error, std::generic_category(),
-        "a command cannot be started" + (command.cwd.empty() ? "" : " in " + command.cwd));
-}
-
 // How long to wait before looking again whether a command has exited, if the system cannot report
 // that. This delays a job by at most a tenth of its time.
 std::chrono::milliseconds exit_check_interval(std::chrono::steady_clock::duration time_so_far) {
@@ -124,6 +94,45 @@ std::optional<OutputRelay::Options> relay_of_stdout(const Command& command) {
 }
 
 } // namespace
+
+// A container with a read-only root usually still has /dev/shm.
+const char* writable_folder() {
+    const char* const chosen = std::getenv("TMPDIR");
+    for (const char* folder : {chosen, "/tmp"}) {
+        if (folder != nullptr && access(folder, W_OK | X_OK) == 0) return folder;
+    }
+    return "/dev/shm";
+}
+
+// The input is a file. A pipe would be unsafe: if the worker died while writing, the command would
+// mistake the truncated payload for a complete one.
+pid_t start_command(
+    const Watchdog& watchdog, const Command& command, const platform::Descriptor& output,
+    const platform::Descriptor& error_output) {
+    const auto input = platform::read_only_file(command.input);
+    if (!input)
+        throw std::system_error(
+            errno, std::generic_category(), "cannot store the payload for the command's stdin");
+    const auto [process, error] = platform::spawn(
+        {.text = command.shell_text,
+         .environment = merged_environment(command),
+         .cwd = command.cwd,
+         .input = input.get(),
+         .output = output.get(),
+         .error_output = error_output.get(),
+         .first_private_descriptor =
+             command.inherits_descriptors ? watchdog.first_private_fd() : STDERR_FILENO + 1,
+         .has_own_session = true,
+         .announce_to = watchdog.pipe()});
+    if (error == 0) return process;
+    if (process > 0) {
+        watchdog.unregister(process);
+        waitpid(process, nullptr, 0);
+    }
+    throw std::system_error(
+        error, std::generic_category(),
+        "a command cannot be started" + (command.cwd.empty() ? "" : " in " + command.cwd));
+}
 
 void KillSwitch::kill() {
     const std::lock_guard lock(mutex);

@@ -30,7 +30,8 @@ struct Command {
     // Environment variables that the command gets in addition to those of this process. One
     // without a value is removed.
     std::map<std::string, std::optional<std::string>> environment;
-    std::string cwd; // empty: that of this process
+    std::string cwd;                  // empty: that of this process
+    bool inherits_descriptors = true; // those that this process has inherited
     std::optional<std::chrono::milliseconds> timeout;
     bool stdout_to_stderr = false; // redirects standard output to standard error
     std::string line_prefix;       // begins each line that goes to standard error or to a terminal
@@ -57,6 +58,15 @@ struct CommandResult {
     std::string output;         // with Command::max_output
     std::string stderr_text;
 };
+
+// Returns a folder for temporary files.
+[[nodiscard]] const char* writable_folder();
+
+// Returns the process, whose id is also that of its session. The caller must unregister and reap it. An empty `output`
+// is inherited. Throws std::runtime_error.
+[[nodiscard]] pid_t start_command(
+    const Watchdog& watchdog, const Command& command, const platform::Descriptor& output,
+    const platform::Descriptor& error_output);
 
 // Runs the command in a new process session. To terminate it, sends SIGTERM to the whole session
 // and SIGKILL a few seconds later. Throws std::runtime_error if it cannot start. Thread safe.

@@ -192,15 +192,6 @@ public:
     }
 
 private:
-    // A container with a read-only root usually still has /dev/shm.
-    [[nodiscard]] static const char* writable_folder() {
-        const char* const chosen = std::getenv("TMPDIR");
-        for (const char* folder : {chosen, "/tmp"}) {
-            if (folder != nullptr && access(folder, W_OK | X_OK) == 0) return folder;
-        }
-        return "/dev/shm";
-    }
-
     [[nodiscard]] static std::optional<Outcome> parse(const std::string& text) try {
         std::string name, delay, rest;
         std::istringstream(text) >> name >> delay >> rest;
@@ -264,7 +255,7 @@ Outcome ShellHandler::run(
     attribute_output(command, deliveries);
     const OutcomeFile outcome_file;
     command.environment["ROWQ_OUTCOME"] = outcome_file.path();
-    const CallServer::Registration calls(calls_, command, deliveries, is_batch);
+    const CallServer::Registration calls(calls_, command, deliveries, is_batch, options_.table);
     std::optional<std::chrono::steady_clock::time_point> grace_deadline;
     const auto cancelled = [&] { return std::ranges::find_if(deliveries, &Delivery::cancelled); };
     const auto end = run_command(watchdog_, command, [&] {

@@ -27,8 +27,9 @@ public:
         Command command;                   // what all runs have in common
         std::chrono::milliseconds grace;   // time from the start of shutdown to SIGTERM
         std::function<bool()> is_stopping; // whether the broker is shutting down
-        bool row_json = false;             // each payload is a row as JSON
-        bool with_parents = false;         // the lines of a batch include the results of parents
+        std::shared_ptr<resident::JobTable> table;
+        bool row_json = false;     // each payload is a row as JSON
+        bool with_parents = false; // the lines of a batch include the results of parents
     };
 
     ShellHandler(const Watchdog& watchdog, CallServer& calls, Options options)

@@ -31,9 +31,16 @@ using BackoffRange = std::pair<std::chrono::milliseconds, std::chrono::milliseco
 struct ROWQ_API Config {
     /// What the CLI does with a job. The library itself ignores these keys.
     struct Handler {
-        std::optional<std::string> exec = {};           ///< a command for `sh -c`; excludes `post`
-        std::map<std::string, std::string> env = {};    ///< variables that the command also gets
-        std::string cwd = {};                           ///< the command's working directory
+        std::optional<std::string> exec = {};        ///< a command for `sh -c`; excludes `post`
+        std::map<std::string, std::string> env = {}; ///< variables that the command also gets
+        std::string cwd = {};                        ///< the command's working directory
+        bool resident = false; ///< the command stays, and gets one job after the other
+        std::optional<std::size_t> processes =
+            {}; ///< of a resident command; default: one per worker
+        std::optional<std::size_t> max_jobs = {};   ///< after which such a process is replaced
+        std::optional<std::size_t> max_memory = {}; ///< likewise, in bytes
+        /// How long such a process has to obey a request to stop a job. Default: 5 s.
+        std::optional<std::chrono::milliseconds> kill_after = {};
         std::optional<std::string> post = {};           ///< a URL, which may contain credentials
         std::vector<std::string> headers = {};          ///< `Name: value`, or an at sign and a file
         std::optional<std::string> ca_file = {};        ///< replaces the system's certificates
@@ -68,8 +75,10 @@ struct ROWQ_API Config {
 
     /// A `[[subscription.kind]]`.
     struct ROWQ_API Kind : JobOptions {
-        std::string name = {};                 ///< empty: the jobs that have no kind
-        std::vector<std::string> aliases = {}; ///< see rowq::Kind::alias()
+        std::string name = {};                    ///< empty: the jobs that have no kind
+        std::vector<std::string> aliases = {};    ///< see rowq::Kind::alias()
+        std::optional<std::string> on_death = {}; ///< see rowq::Kind::on_death()
+        std::string on_death_queue = {};          ///< the queue of that hook
         /// @cond
         OptionValues own_options = {}; // those that the entry sets instead of inheriting them
         /// @endcond
@@ -200,6 +209,10 @@ struct ROWQ_API Config {
 /// Parses "MIN..MAX", such as "10s..1h".
 /// @throws Error `invalid_config` for any other text, or if MIN exceeds MAX.
 [[nodiscard]] ROWQ_API BackoffRange parse_backoff(std::string_view text);
+
+/// Parses a number of bytes, such as "500MB", "2GB" or "512MiB". The "B" may be left out.
+/// @throws Error `invalid_config` for any other text.
+[[nodiscard]] ROWQ_API std::size_t parse_size(std::string_view text);
 
 /// Parses a rate, such as "100/s" or "5/10m".
 /// @throws Error `invalid_config` for any other text, or outside the bounds of Rate.

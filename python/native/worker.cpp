@@ -297,7 +297,8 @@ std::string Worker::failure_of(const Job& job) const {
 
 // What finished jobs have leaked is no reason to interrupt the running ones. Further growth is.
 void Worker::check_memory() {
-    const auto limit = settings_.max_memory, used = limit > 0 ? platform::resident_bytes() : 0;
+    const auto limit = settings_.max_memory,
+               used = limit > 0 ? platform::resident_bytes(process_) : 0;
     if (used <= limit || received_ == 0 || grace_is_over()) return;
     const auto text = "the process uses " + std::to_string(used >> 20U) +
                       " MiB of memory, and its limit is " + std::to_string(limit >> 20U) + " MiB";

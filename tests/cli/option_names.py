@@ -27,7 +27,7 @@ NAMES = {
         "c++ cli": "drain",
         # In C++, these are arguments or part of the handler.
         "cli toml": """all_queues ca_file db exec headers kind post queue row_json secret_file table
-            success_statuses with_parents """ + " ".join(ONLY_IN_CONFIG),
+            success_statuses with_parents resident processes max_jobs max_memory kill_after """ + " ".join(ONLY_IN_CONFIG),
         "c++": """batch_bytes clock dialect middleware observer on_decode_error on_failure password
             destination_error readiness_check use_control_tables declaration_age""",
         "cli": "check config dry_run id json lock_key nowait quiet verbose version",
@@ -35,10 +35,11 @@ NAMES = {
             secret_env subscription worker_pool""",
     },
     "kind": {
-        "c++ toml": "aliases " + " ".join(declared("Kinds")),
-        "c++": "middleware on_death",
+        "c++ toml": "aliases on_death " + " ".join(declared("Kinds")),
+        "c++": "middleware",
         "toml": """ca_file cwd env exec headers name post retry_statuses secret_env secret_file
-            success_statuses with_parents""",
+            success_statuses with_parents resident processes max_jobs max_memory kill_after
+            on_death_queue""",
     },
     "schedule": {
         "c++ cli toml": """columns cron every expires headers kind max_missed missed overlap partition_key

@@ -152,6 +152,6 @@ TEST(Platform, a_session_includes_other_process_groups) {
     EXPECT_EQ(exit_status(shell), 128 + SIGKILL);
 }
 
-TEST(Platform, resident_memory_is_known) { EXPECT_GT(resident_bytes(), 1'000'000U); }
+TEST(Platform, resident_memory_is_known) { EXPECT_GT(resident_bytes(getpid()), 1'000'000U); }
 
 }} // namespace rowq::test::platform_test

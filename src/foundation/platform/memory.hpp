@@ -1,5 +1,4 @@
-// The memory that this process uses. The functions are inline, because the Python extension may be
-// linked with a shared library, which does not export this folder.
+// The memory that processes use.
 #pragma once
 
 #include <unistd.h>
@@ -7,6 +6,7 @@
 #include <cstddef>
 #include <cstdlib>
 #include <fstream>
+#include <string>
 #include <string_view>
 
 #ifdef __APPLE__
@@ -18,14 +18,14 @@
 namespace rowq::platform {
 
 // The current resident set in bytes, or 0 if the system does not tell. POSIX has only the peak.
-[[nodiscard]] inline std::size_t resident_bytes() {
+[[nodiscard]] inline std::size_t resident_bytes(pid_t process) {
 #ifdef __APPLE__
     proc_taskinfo task{};
-    proc_pidinfo(getpid(), PROC_PIDTASKINFO, 0, &task, sizeof task);
+    proc_pidinfo(process, PROC_PIDTASKINFO, 0, &task, sizeof task);
     return task.pti_resident_size;
 #else
     std::size_t total = 0, resident = 0; // pages
-    std::ifstream("/proc/self/statm") >> total >> resident;
+    std::ifstream("/proc/" + std::to_string(process) + "/statm") >> total >> resident;
     return resident * static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
 #endif
 }

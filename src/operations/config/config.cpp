@@ -28,6 +28,7 @@ std::string environment_value(const std::string& name) {
 
 Kind Config::Kind::apply_to(rowq::Kind target) const {
     for (const auto& alias : aliases) target.alias(alias);
+    if (on_death) target.on_death(*on_death, on_death_queue);
     detail::config::apply_declared(*this, detail::Access::options(target));
     return target;
 }
@@ -117,6 +118,22 @@ BackoffRange parse_backoff(std::string_view text) {
         parse_duration(text.substr(0, dots)), parse_duration(text.substr(dots + 2))};
     if (range.first > range.second) reject_config_value(text, "must start with the shorter delay");
     return range;
+}
+
+std::size_t parse_size(std::string_view text) {
+    double count = 0;
+    const auto number = std::from_chars(text.data(), text.data() + text.size(), count);
+    std::string_view unit(number.ptr, text.data() + text.size());
+    if (unit.ends_with('B')) unit.remove_suffix(1);
+    const double factor = unit == "M"    ? 1e6
+                          : unit == "G"  ? 1e9
+                          : unit == "Mi" ? 0x1p20
+                          : unit == "Gi" ? 0x1p30
+                                         : 0;
+    const double bytes = count * factor;
+    if (number.ec != std::errc() || !(bytes >= 1 && bytes <= static_cast<double>(SIZE_MAX / 2)))
+        reject_config_value(text, "is not a size; write 500MB, 2GB or 512MiB");
+    return static_cast<std::size_t>(bytes);
 }
 
 Rate parse_rate(std::string_view text) {

@@ -128,7 +128,10 @@ CustomSql read_custom_sql(Entry& entry, CustomSql custom) {
 }
 
 // An inherited key is ignored where it does not apply, but an entry's own key is a mistake there.
-void check_handler_keys(Entry& entry, bool posts) {
+void check_handler_keys(Entry& entry, bool posts, bool has_resident_command) {
+    for (const char* key : {"processes", "max_jobs", "max_memory", "kill_after"})
+        entry.require(
+            has_resident_command || !entry.has(key), fmt::format("{} needs resident = true", key));
     for (const char* key :
          {"retry_statuses", "success_statuses", "headers", "ca_file", "secret_file", "secret_env"})
         entry.require(posts || !entry.has(key), fmt::format("{} needs post", key));
@@ -297,6 +300,12 @@ private:
             handler.env[name] = value;
         }
         update(handler.cwd, read_path(entry, "cwd"));
+        update(handler.resident, entry.flag("resident"));
+        entry.require(!post || !handler.resident || !entry.has("resident"), "resident needs exec");
+        update(handler.processes, read_size(entry, "processes", max_workers));
+        update(handler.max_jobs, read_size(entry, "max_jobs", max_count));
+        update(handler.max_memory, entry.parsed("max_memory", parse_size));
+        update(handler.kill_after, entry.duration("kill_after"));
         update(handler.headers, entry.texts("headers"));
         for (auto& header : handler.headers) {
             if (header.starts_with('@')) header = '@' + resolved(header.substr(1));
@@ -353,9 +362,13 @@ private:
             Config::Kind kind{inherited, entry.text("name").value_or("")};
             entry.require(entry.has("name"), "a kind needs a name");
             update(kind.aliases, entry.texts("aliases"));
+            kind.on_death = entry.text("on_death");
+            update(kind.on_death_queue, entry.text("on_death_queue"));
+            entry.require(
+                kind.on_death || !entry.has("on_death_queue"), "on_death_queue needs on_death");
             read_job_options(entry, kind);
             kind.own_options = entry.options({Option::Scope::kind});
-            check_handler_keys(entry, kind.handler.post.has_value());
+            check_handler_keys(entry, kind.handler.post.has_value(), kind.handler.resident);
             const auto add_name = [&](const std::string& name) {
                 entry.require(
                     names.insert(name).second, fmt::format("the kind \"{}\" is named twice", name));
@@ -410,7 +423,10 @@ private:
         read_source(entry, one);
         read_kinds(entry, one);
         const auto posts = [](const Config::JobOptions& job) { return bool(job.handler.post); };
-        check_handler_keys(entry, posts(one) || std::ranges::any_of(one.kinds, posts));
+        const auto resides = [](const Config::JobOptions& job) { return job.handler.resident; };
+        check_handler_keys(
+            entry, posts(one) || std::ranges::any_of(one.kinds, posts),
+            resides(one) || std::ranges::any_of(one.kinds, resides));
 
         entry.require(
             !one.batch || !posts(one),

@@ -1,0 +1,302 @@
+#include "resident/workers.hpp"
+
+#include "foundation/platform/threads.hpp"
+
+#include <rowq/internal/text.hpp>
+
+#include <fmt/format.h>
+#include <poll.h>
+
+namespace rowq::cli::resident {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr auto tick = 50ms;           // how late a request to stop may be
+constexpr auto first_patience = 20ms; // for the answer to a ping, until another worker is asked
+constexpr auto max_wait_for_worker = 10s;
+constexpr auto max_silence = 30s;    // until the process is replaced
+constexpr auto max_reservation = 5s; // while a settlement stalls
+
+// Returns whether the message that the worker owes has arrived. Throws ChannelClosed if the worker is of no more use.
+bool read_answer(Worker& worker, std::chrono::milliseconds timeout) try {
+    const auto message = worker.channel.receive(timeout);
+    if (!message) return false;
+    if (!worker.hello)
+        worker.process->note_hello(worker.hello.emplace(Hello::read(*message)));
+    else if (const auto type = message->at("type").get<std::string>(); type != "pong")
+        throw ProtocolError(
+            fmt::format(R"(it has sent "{}" while it had no job)", printable(shortened(type, 40))));
+    return true;
+} catch (const ProtocolError& error) {
+    worker.expel(error);
+    throw ChannelClosed();
+}
+
+void dismiss(Worker& worker) {
+    worker.channel.interrupt();
+    worker.process->retire(""); // its exit tells more than this could
+}
+
+} // namespace
+
+Workers::Workers(Options options)
+    : options_(std::move(options)),
+      watcher_(platform::start_thread(
+          "rowq-workers", [this](const std::stop_token& stop) { watch(stop); })),
+      notifier_(platform::start_thread("rowq-notices", [this] { send_orphaned_notices(); })) {}
+
+Workers::~Workers() { close(); }
+
+void Workers::add(WorkerPtr worker) {
+    const std::lock_guard lock(mutex_);
+    if (is_closed_) return worker->channel.interrupt();
+    silent_.push_back({std::move(worker)});
+    watcher_woken_.set();
+}
+
+Workers::Handler Workers::handler(
+    std::string kind, const Config::JobOptions& options, std::shared_ptr<JobTable> table) {
+    const JobSettings settings{
+        std::move(kind), std::move(table), options.timeout,
+        options.handler.kill_after.value_or(default_kill_after)};
+    return [self = shared_from_this(), settings](const auto& payload, const Delivery& job) {
+        return self->run(payload, job, settings);
+    };
+}
+
+Outcome Workers::run(
+    const std::optional<std::string>& payload, const Delivery& job, const JobSettings& settings) {
+    const auto is_unwanted = [&] {
+        return options_.is_stopping() || job.cancelled() || job.maybe_lost();
+    };
+    const auto deadline = Clock::now() + max_wait_for_worker;
+    const auto& handler = settings.handler.empty() ? job.kind() : settings.handler;
+    auto worker = acquire(deadline, is_unwanted);
+    for (; worker && worker->hello->handles(handler) && !worker->process->begin_job();
+         worker = acquire(deadline, is_unwanted))
+        worker->channel.interrupt();
+    if (!worker && is_unwanted()) return release(job);
+    if (!worker) throw HandlerNotStarted("no resident process is ready to take the job");
+    if (!worker->hello->handles(handler)) {
+        make_free(worker);
+        return postpone_unhandled(handler);
+    }
+
+    Conversation conversation(*worker, job, settings);
+    talk(conversation, payload);
+    worker->process->end_job(worker->pid);
+    const bool wants_notice = worker->hello->notified_kinds.contains(handler);
+    if (conversation.has_process_ended()) worker = nullptr;
+    const auto pass_worker_on = [&](bool has_acked) {
+        if (wants_notice && (has_acked || !job.cancelled()))
+            notify_when_settled(worker, payload, job, settings, has_acked);
+        else if (worker)
+            make_free(worker);
+    };
+    Outcome outcome = retry();
+    try {
+        outcome = conversation.conclude(conversation.was_terminated() && is_stopping_soon());
+    } catch (...) {
+        pass_worker_on(false);
+        throw;
+    }
+    pass_worker_on(outcome == ack());
+    return outcome;
+}
+
+// The kinds that rowq claims are those of the first process, and the command's code may have changed since.
+Outcome Workers::postpone_unhandled(const std::string& kind) {
+    std::unique_lock lock(mutex_);
+    const bool is_new = unhandled_kinds_.insert(kind).second;
+    lock.unlock();
+    if (is_new)
+        options_.warn(fmt::format(
+            R"(a resident process does not handle the kind "{}", so its jobs are snoozed: restart rowq after you change the kinds)",
+            printable(kind)));
+    return snooze(1min);
+}
+
+void Workers::talk(Conversation& conversation, const std::optional<std::string>& payload) {
+    std::unique_lock lock(mutex_);
+    const auto place = conversations_.insert(conversations_.end(), &conversation);
+    if (std::exchange(is_watcher_idle_, false)) watcher_woken_.set();
+    lock.unlock();
+    conversation.talk(payload);
+    lock.lock();
+    conversations_.erase(place);
+}
+
+// A service manager may signal a handler's process before it signals rowq.
+bool Workers::is_stopping_soon() const {
+    for (const auto limit = Clock::now() + 500ms; !options_.is_stopping() && Clock::now() < limit;)
+        std::this_thread::sleep_for(10ms);
+    return options_.is_stopping();
+}
+
+Workers::WorkerPtr Workers::acquire(Time deadline, const std::function<bool()>& gives_up) {
+    std::unique_lock lock(mutex_);
+    for (auto patience = first_patience;; patience = std::min(2 * patience, 1'000ms)) {
+        const bool has_waited = patience > first_patience;
+        const auto turn = turns_.emplace(has_waited ? turns_.begin() : turns_.end());
+        const auto has_turn = [&] { return turn == turns_.begin() && !free_.empty(); };
+        while (!changed_.wait_for(lock, tick, has_turn) && !gives_up() && Clock::now() < deadline) {
+        }
+        const auto worker = has_turn() ? free_.front() : nullptr;
+        turns_.erase(turn);
+        if (!turns_.empty()) changed_.notify_all();
+        if (!worker) return nullptr;
+        free_.pop_front();
+        lock.unlock();
+        if (answers(worker, patience)) return worker;
+        if (Clock::now() >= deadline) return nullptr;
+        lock.lock();
+    }
+}
+
+bool Workers::answers(const WorkerPtr& worker, std::chrono::milliseconds patience) try {
+    if (worker->process->is_retiring() || !worker->channel.try_send({{"type", "ping"}}))
+        throw ChannelClosed();
+    if (read_answer(*worker, patience)) return true;
+    add(worker);
+    return false;
+} catch (const ChannelClosed&) {
+    dismiss(*worker);
+    return false;
+}
+
+void Workers::make_free(WorkerPtr worker) {
+    const std::lock_guard lock(mutex_);
+    if (is_closed_ || worker->process->is_retiring()) return worker->channel.interrupt();
+    free_.push_back(std::move(worker));
+    changed_.notify_all();
+}
+
+bool Workers::wait_for_free_worker(std::chrono::milliseconds limit) {
+    auto worker = acquire(Clock::now() + limit, [] { return false; });
+    if (!worker) return false;
+    make_free(std::move(worker));
+    return true;
+}
+
+// The job's own worker still has its value or its exception, so it waits for the notice.
+void Workers::notify_when_settled(
+    const WorkerPtr& worker, const std::optional<std::string>& payload, const Delivery& job,
+    const JobSettings& settings, bool has_acked) {
+    const auto now = Clock::now();
+    if (const std::lock_guard lock(mutex_); worker) reserved_.push_back({worker, now});
+    const auto notify = [self = shared_from_this(), worker, now, payload,
+                         notice = describe_job(job, settings)](
+                            std::optional<Outcome> outcome, const std::string& error) mutable {
+        constexpr std::size_t max_error_bytes = 2'000; // so that try_send() cannot block
+        notice["type"] = "settled";
+        notice["outcome"] = outcome ? to_string(outcome->type()) : "";
+        notice["error"] = shortened(error, max_error_bytes);
+        std::unique_lock lock(self->mutex_);
+        const bool is_reserved = 0 < self->reserved_.remove_if([&](const Waiting& one) {
+            return one.worker == worker && one.since == now;
+        });
+        lock.unlock();
+        const bool is_done = !outcome || (is_reserved && worker->channel.try_send(notice));
+        if (is_reserved) self->make_free(worker);
+        if (is_done) return;
+        put_bytes(notice, "payload", payload.value_or(""));
+        lock.lock();
+        self->orphaned_notices_.push_back(std::move(notice));
+        self->has_notice_.notify_one();
+    };
+    options_.settlements->expect(settings.table->description.name(), job.id(), has_acked, notify);
+}
+
+void Workers::send_orphaned_notices() {
+    for (std::unique_lock lock(mutex_);; lock.lock()) {
+        has_notice_.wait(lock, [&] { return is_closing_ || !orphaned_notices_.empty(); });
+        if (orphaned_notices_.empty()) return;
+        const auto notice = std::move(orphaned_notices_.front());
+        orphaned_notices_.pop_front();
+        lock.unlock();
+        // A long job may occupy the only worker, so this waits for as long as the broker runs.
+        const auto worker = acquire(Time::max(), [&] { return Clock::now() >= give_up_at_; });
+        try {
+            if (!worker) throw ChannelClosed();
+            worker->channel.send(notice);
+            make_free(worker);
+        } catch (const ChannelClosed&) {
+            if (worker) dismiss(*worker);
+            options_.warn(fmt::format(
+                "no resident process could be told how job {} was settled",
+                printable(notice.at("id").get<std::string>())));
+        }
+    }
+}
+
+void Workers::close() {
+    std::unique_lock lock(mutex_);
+    if (std::exchange(is_closing_, true)) return;
+    give_up_at_ = Clock::now() + max_wait_for_worker;
+    has_notice_.notify_all();
+    lock.unlock();
+    notifier_.join();
+    lock.lock();
+    is_closed_ = true;
+    for (const auto& worker : free_) worker->channel.interrupt();
+    for (const auto* waiting : {&silent_, &reserved_}) {
+        for (const auto& one : *waiting) one.worker->channel.interrupt();
+    }
+}
+
+void Workers::watch(const std::stop_token& stop) {
+    const std::stop_callback wake(stop, [this] { watcher_woken_.set(); });
+    std::optional<Time> grace_ends_at;
+    for (bool was_busy = false;;) {
+        watcher_woken_.clear();
+        if (stop.stop_requested()) return;
+        const auto now = Clock::now();
+        if (!grace_ends_at && options_.is_stopping()) grace_ends_at = now + options_.grace;
+        const auto shutdown = !grace_ends_at         ? Shutdown::none
+                              : now < *grace_ends_at ? Shutdown::within_grace
+                                                     : Shutdown::after_grace;
+        std::unique_lock lock(mutex_);
+        for (auto* conversation : conversations_) conversation->watch(now, shutdown);
+        watch_waiting_workers(now);
+        std::vector<pollfd> events{{watcher_woken_.descriptor(), POLLIN, 0}};
+        for (const auto& one : silent_)
+            events.push_back({one.worker->channel.descriptor(), POLLIN, 0});
+        // After a wake-up it stays for a tick, so that short jobs do not wake it one by one.
+        const bool is_idle = is_watcher_idle_ = conversations_.empty() && !was_busy;
+        lock.unlock();
+        const auto timeout = is_idle ? 1'000ms : tick;
+        was_busy = poll(
+                       events.data(), static_cast<nfds_t>(events.size()),
+                       static_cast<int>(timeout.count())) > 0;
+    }
+}
+
+// Call with the mutex.
+void Workers::watch_waiting_workers(Time now) {
+    const auto count = free_.size();
+    silent_.remove_if([&](const Waiting& one) {
+        try {
+            if (now - one.since >= max_silence) one.worker->process->retire("it does not answer");
+            if (one.worker->process->is_retiring()) throw ChannelClosed();
+            if (!read_answer(*one.worker, 0ms)) return false;
+            free_.push_back(one.worker);
+        } catch (const ChannelClosed&) {
+            dismiss(*one.worker);
+        }
+        return true;
+    });
+    reserved_.remove_if([&](const Waiting& one) {
+        if (now - one.since >= max_reservation) free_.push_back(one.worker);
+        return now - one.since >= max_reservation;
+    });
+    if (free_.size() > count) changed_.notify_all();
+    std::erase_if(free_, [](const WorkerPtr& worker) {
+        const bool is_retiring = worker->process->is_retiring();
+        if (is_retiring) worker->channel.interrupt();
+        return is_retiring;
+    });
+}
+
+} // namespace rowq::cli::resident

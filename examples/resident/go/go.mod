@@ -1,0 +1,3 @@
+module example.org/resident
+
+go 1.19

@@ -1,0 +1,66 @@
+// The handlers that tests/resident/conformance needs. Its README describes each.
+import fs from "node:fs";
+import { Outcome, StepFailed, work } from "./rowq.mjs";
+
+const note = (name) => fs.appendFileSync("notes", `${name} ${process.pid}\n`);
+
+function block(name) {
+    note(name);
+    while (!fs.existsSync(`go-${name}`)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+}
+
+await work({
+    echo: (job) => job.payload,
+    block: (job) => block(job.payload.toString()),
+    describe(job) {
+        job.log("logged");
+        job.progress(0.5, "half");
+        return [job.id, job.kind, job.queue, job.attempt, job.partitionKey, job.headers].join(" ");
+    },
+    fail(job) {
+        const how = job.payload.toString();
+        throw how === "error" ? new Error("boom") : new Outcome(how, { delay: "1h", message: "boom" });
+    },
+    noisy() {
+        for (const stream of [process.stdout, process.stderr]) stream.write(`${"x".repeat(999)}\n`.repeat(10_000));
+    },
+    async obey(job) {
+        note("obey");
+        await new Promise((resolve) => job.signal.addEventListener("abort", resolve));
+        note("obeyed");
+        job.signal.throwIfAborted();
+    },
+    async saga(job) {
+        await job.step("reserve", () => note("reserve"));
+        const ids = await job.push([{ kind: "echo", payload: "paid", keep_result: "1h" }], { step: "pay" });
+        const [payment] = await job.waitForJobs(ids);
+        await job.step("pack", () => block("pack"));
+        await job.sleep("rest", 200);
+        try {
+            await job.step("ship", () => {
+                note("ship");
+                throw new StepFailed("no_stock", "sold out", { left: 0 });
+            });
+        } catch (error) {
+            if (!(error instanceof StepFailed)) throw error;
+            await job.step("refund", () => note("refund"));
+            block("end");
+            return `${payment.value} ${error.code} ${error.details.left}`;
+        }
+    },
+    async calls(job) {
+        const [parent] = await job.parents();
+        const [a, b] = await job.parallel("both", {
+            a: () => (note("a"), 1),
+            b() {
+                note("b");
+                if (!fs.existsSync("tried")) throw (fs.mkdirSync("tried"), new Error("once"));
+                return 2;
+            },
+        }, { backoff: 10 });
+        await job.sendEvent("ready", "event");
+        await job.step("tell", () => job.sendSignal(job.id, "note", "signal"));
+        const [event, signal] = [await job.waitForEvent("ready"), await job.waitForSignal("note")];
+        return [parent.value, a, b, event, signal, (await job.waitForEvent("never", 50)) ?? "timeout"].join(" ");
+    },
+});

@@ -1,0 +1,330 @@
+// @ts-check
+// A client of rowq's handler protocol, for `rowq work --exec 'node worker.mjs' --resident`.
+// Copy this file into your project. It needs Node.js 18, and its comments give TypeScript the types.
+// docs/reference/handler-protocol.md describes the messages and their options.
+import net from "node:net";
+
+/** @typedef {number | string} Duration Milliseconds, or text such as "5m". */
+/** @typedef {string | Uint8Array} Bytes */
+/** @typedef {{key?: string, max_attempts?: number, backoff?: Duration, max_backoff?: Duration}} StepOptions */
+/** @typedef {{id: string, state: string, value?: Buffer, error: string}} JobResult */
+/**
+ * @typedef {{payload: Bytes, kind?: string, queue?: string, priority?: number, delay?: Duration,
+ *     due_at?: number, expires?: Duration, partition_key?: string, headers?: string, unique_key?: string,
+ *     on_conflict?: "keep" | "replace" | "follow", unique_window?: Duration, keep_result?: Duration,
+ *     after?: string[], after_job_group?: string, run_anyway?: boolean, job_group?: string,
+ *     columns?: Record<string, string>, traceparent?: string, tracestate?: string}} NewJob
+ */
+
+/** Throw it from a handler or a step to choose what happens next. Any other error is retried with backoff. */
+export class Outcome extends Error {
+    /**
+     * @param {"retry_after" | "snooze" | "dead_letter" | "drop"} outcome
+     * @param {{delay?: Duration, message?: string}} [options] The first two outcomes need a delay.
+     */
+    constructor(outcome, { delay, message = outcome } = {}) {
+        super(message);
+        this.outcome = outcome;
+        this.delay = delay;
+    }
+}
+
+/** The final failure of a step. Throw it in a step to fail for good. If it leaves the handler, the job is dead. */
+export class StepFailed extends Error {
+    /** @param {string} code @param {string} message @param {any} [details] Any JSON. */
+    constructor(code, message, details = null) {
+        super(message);
+        this.code = code;
+        this.details = details;
+    }
+}
+
+/** A call has failed. With the code "suspended" or "interrupted", let it leave the handler. */
+export class RowqError extends Error {
+    /** @param {string} code @param {string} message */
+    constructor(code, message) {
+        super(message);
+        this.code = code;
+    }
+}
+
+/** One attempt at a job. Await each step or wait before you begin the next. */
+export class Job {
+    #worker;
+
+    /** @param {Worker} worker @param {any} message @param {AbortSignal} signal */
+    constructor(worker, message, signal) {
+        this.#worker = worker;
+        /** @type {string} */ this.id = message.id;
+        /** @type {string} */ this.kind = message.kind;
+        /** @type {string} */ this.queue = message.queue;
+        /** @type {number} Counted from 1. */ this.attempt = message.attempt;
+        /** @type {string | undefined} */ this.partitionKey = message.partition_key;
+        /** @type {string} A JSON object. */ this.headers = message.headers;
+        /** @type {Buffer} */ this.payload = readBytes(message, "payload") ?? Buffer.alloc(0);
+        /** Aborts when the job has to stop. Throw then, because returning completes the job. */
+        this.signal = signal;
+    }
+
+    /** Parses the payload. */
+    json() {
+        return JSON.parse(this.payload.toString());
+    }
+
+    /** Adds a line to this run's log in the history. @param {string} text */
+    log(text) {
+        this.#worker.sendFor(this, { type: "log", text });
+    }
+
+    /** @param {number} fraction From 0 to 1. */
+    progress(fraction, message = "") {
+        this.#worker.sendFor(this, { type: "progress", fraction, message });
+    }
+
+    /** Makes any call of the protocol, and returns its reply. @param {string} type @returns {Promise<any>} */
+    call(type, members = {}) {
+        return this.#worker.call(this, { ...members, type });
+    }
+
+    /**
+     * Runs `work` and stores its value as JSON, or returns the value of an earlier run.
+     * @template T @param {string} name @param {() => T | Promise<T>} work @param {StepOptions} [options]
+     * @returns {Promise<T>}
+     */
+    async step(name, work, options = {}) {
+        const [result] = await this.#worker.keepOpen(this.#attempt({ ...options, name }, [work]));
+        if (result instanceof StepFailed) throw result;
+        return result;
+    }
+
+    /**
+     * Runs steps at once, and returns the value or the failure of each, in their order.
+     * @template T @param {string} name @param {Record<string, () => T | Promise<T>>} steps
+     * @param {StepOptions & {concurrency?: number}} [options] @returns {Promise<(T | StepFailed)[]>}
+     */
+    parallel(name, steps, options = {}) {
+        const call = { concurrency: 8, ...options, name, parallel: Object.keys(steps) };
+        return this.#worker.keepOpen(this.#attempt(call, Object.values(steps)));
+    }
+
+    /** @param {string} name @param {Duration} duration */
+    async sleep(name, duration) {
+        await this.call("sleep", { name, duration });
+    }
+
+    /** Returns undefined after the timeout. @param {string} name @param {Duration} [timeout] */
+    async waitForEvent(name, timeout) {
+        return readBytes(await this.call("wait_for_event", { name, timeout }), "value");
+    }
+
+    /** Returns undefined after the timeout. @param {string} name @param {Duration} [timeout] */
+    async waitForSignal(name, timeout) {
+        return readBytes(await this.call("wait_for_signal", { name, timeout }), "value");
+    }
+
+    /** The jobs need `keep_result`. @param {string[]} jobs @returns {Promise<JobResult[]>} */
+    async waitForJobs(jobs) {
+        return (await this.call("wait_for_jobs", { jobs })).results.map(readResult);
+    }
+
+    /** @returns {Promise<JobResult[]>} */
+    async parents() {
+        return (await this.call("parents")).results.map(readResult);
+    }
+
+    /**
+     * Pushes jobs, and returns their ids. With the name of a `step`, that happens exactly once.
+     * @param {NewJob[]} jobs @param {{step?: string, key?: string}} [options] @returns {Promise<string[]>}
+     */
+    async push(jobs, options = {}) {
+        const encoded = jobs.map(({ payload, ...rest }) => ({ ...rest, ...writeBytes("payload", payload) }));
+        const reply = await this.call("push", { ...options, jobs: encoded });
+        if (reply.failure) throw readFailure(reply.failure);
+        return reply.ids;
+    }
+
+    /** @param {string} name @param {Bytes} [value] */
+    async sendEvent(name, value = "") {
+        await this.call("send_event", { name, ...writeBytes("value", value) });
+    }
+
+    /** @param {string} job @param {string} name @param {Bytes} [value] */
+    async sendSignal(job, name, value = "") {
+        await this.call("send_signal", { job, name, ...writeBytes("value", value) });
+    }
+
+    /** Each reply names the steps to attempt next, and the last has the results.
+     * @param {object} call @param {(() => any)[]} steps @returns {Promise<any[]>} */
+    async #attempt(call, steps) {
+        /** @type {any[]} */
+        let results = [];
+        /** @param {any} reply */
+        const follow = async (reply) => {
+            results = reply.results ?? results;
+            const attempts = reply.attempt.map(async (/** @type {number} */ index) => {
+                const [type, members] = await reportOf(steps[index]);
+                const next = await this.call(type, { ...members, index });
+                if (type === "halt") throw new RowqError("job_failure", "the value of a step is not JSON");
+                await follow(next);
+            });
+            for (const one of await Promise.allSettled(attempts)) if (one.status === "rejected") throw one.reason;
+        };
+        await follow(await this.call("step", call));
+        return results.map((one) => (one.failure ? readFailure(one.failure) : one.value ? JSON.parse(one.value) : undefined));
+    }
+}
+
+/** @typedef {(job: Job) => any} Handler Returns the job's result: bytes, text, any other JSON, or nothing. */
+
+/**
+ * Runs jobs until rowq closes the connections, and then ends the process. Call it once your program is ready.
+ * @param {Record<string, Handler>} handlers By kind. The kind "" stands for the jobs that have none.
+ * @param {{onExit?: () => any}} [options] `onExit` may close pools and flush logs.
+ */
+export async function work(handlers, { onExit } = {}) {
+    const path = process.env.ROWQ_WORKER_SOCKET;
+    if (!path) throw new Error("run this program with: rowq work --exec 'node FILE' --resident");
+    const workers = Array.from({ length: Number(process.env.ROWQ_WORKERS) }, () => new Worker(path, handlers));
+    await Promise.all(workers.map((worker) => worker.closed));
+    await onExit?.();
+    for (const stream of [process.stdout, process.stderr]) await new Promise((done) => stream.write("", done));
+    process.exit(0);
+}
+
+/** One connection, which runs one job at a time. */
+class Worker {
+    #socket;
+    #handlers;
+    #line = "";
+    /** @type {{resolve: (reply: any) => void, reject: (error: Error) => void}[]} */ #calls = [];
+    /** @type {Set<Promise<any>>} */ #open = new Set();
+    /** @type {Job | undefined} */ #job;
+    #stop = new AbortController();
+
+    /** @param {string} path @param {Record<string, Handler>} handlers */
+    constructor(path, handlers) {
+        this.#handlers = handlers;
+        this.#socket = net.connect(path).setEncoding("utf8");
+        this.#socket.on("data", (chunk) => this.#read(String(chunk)));
+        this.#socket.on("error", (error) => console.error(`rowq: ${error.message}`));
+        this.closed = new Promise((resolve) => this.#socket.on("close", resolve));
+        this.#send({ type: "hello", version: 1, kinds: Object.keys(handlers) });
+    }
+
+    /** Drops the message if the job has ended, because it would apply to the next one.
+     * @param {Job} job @param {object} message */
+    sendFor(job, message) {
+        if (job === this.#job) this.#send(message);
+    }
+
+    /** @param {Job} job @param {object} message */
+    async call(job, message) {
+        if (job !== this.#job) throw new RowqError("closed", "the job has ended: await its calls in its handler");
+        this.#send(message);
+        return this.keepOpen(new Promise((resolve, reject) => this.#calls.push({ resolve, reject })));
+    }
+
+    /** Holds the job's outcome back until `work` has ended. @template T @param {Promise<T>} work */
+    keepOpen(work) {
+        this.#open.add(work);
+        return work.finally(() => this.#open.delete(work));
+    }
+
+    /** @param {object} message */
+    #send(message) {
+        // UTF-8 cannot carry half of a surrogate pair, which cutting a string may leave.
+        const wellFormed = (/** @type {string} */ _, /** @type {any} */ value) =>
+            typeof value === "string" ? value.replace(/\p{Surrogate}/gu, "\ufffd") : value;
+        this.#socket.write(JSON.stringify(message, wellFormed) + "\n");
+    }
+
+    /** @param {string} chunk */
+    #read(chunk) {
+        const [first, ...others] = chunk.split("\n");
+        this.#line += first;
+        for (const next of others) {
+            this.#receive(JSON.parse(this.#line));
+            this.#line = next;
+        }
+    }
+
+    /** @param {any} message */
+    #receive(message) {
+        if (message.type === "ping") this.#send({ type: "pong" });
+        if (message.type === "job") void this.#run(message);
+        if (message.type === "stop") this.#stop.abort(new RowqError("interrupted", `the job has to stop: ${message.cause}`));
+        if (message.type === "reply") this.#calls.shift()?.resolve(message);
+        if (message.type === "error") this.#calls.shift()?.reject(new RowqError(message.code, message.message));
+    }
+
+    /** @param {any} message */
+    async #run(message) {
+        this.#stop = new AbortController();
+        const job = (this.#job = new Job(this, message, this.#stop.signal));
+        let report;
+        try {
+            const value = await this.#handlers[message.handler](job);
+            report = { outcome: "ack", ...(message.keeps_result ? describeResult(value) : {}) };
+        } catch (error) {
+            const [outcome, delay, text, details] = describeError(error);
+            report = { outcome, delay, error: text, details };
+        }
+        const isEarly = report.outcome === "ack" && this.#open.size > 0;
+        if (isEarly) report = { outcome: "dead_letter", error: "the handler has returned during a call: await it" };
+        while (this.#open.size > 0) await Promise.allSettled(this.#open);
+        this.#job = undefined;
+        this.#send({ ...report, type: "outcome" });
+    }
+}
+
+/** @param {() => any} step @returns {Promise<[string, object]>} */
+async function reportOf(step) {
+    let value;
+    try {
+        value = await step();
+    } catch (error) {
+        const [outcome, delay, message, trace] = describeError(error);
+        const known = error instanceof StepFailed ? { code: error.code, details: JSON.stringify(error.details) } : {};
+        return ["step_failed", { outcome, delay, message, trace, ...known }];
+    }
+    try {
+        return ["step_done", { value: JSON.stringify(value) ?? "" }];
+    } catch (error) {
+        // The work is done, so the handler must not see a failure, and compensate for it.
+        return ["halt", { error: `the value of a step is not JSON: ${error}`, dead: true }];
+    }
+}
+
+/** @param {any} error @returns {[string, Duration | undefined, string, string]} */
+function describeError(error) {
+    const [message, stack] = [String(error?.message ?? error), String(error?.stack ?? "")];
+    if (error instanceof Outcome) return [error.outcome, error.delay, message, ""];
+    return [error instanceof StepFailed ? "dead_letter" : "retry", undefined, message, stack];
+}
+
+/** @param {any} value */
+function describeResult(value) {
+    if (value === undefined) return {};
+    return writeBytes("result", typeof value === "string" || value instanceof Uint8Array ? value : JSON.stringify(value));
+}
+
+/** @param {string} name @param {Bytes} bytes */
+function writeBytes(name, bytes) {
+    return typeof bytes === "string" ? { [name]: bytes } : { [`${name}_base64`]: Buffer.from(bytes).toString("base64") };
+}
+
+/** @param {any} message @param {string} name */
+function readBytes(message, name) {
+    if (name in message) return Buffer.from(message[name]);
+    return `${name}_base64` in message ? Buffer.from(message[`${name}_base64`], "base64") : undefined;
+}
+
+/** @param {any} result @returns {JobResult} */
+function readResult(result) {
+    return { id: result.id, state: result.state, error: result.error, value: readBytes(result, "value") };
+}
+
+/** @param {any} failure */
+function readFailure(failure) {
+    return new StepFailed(failure.code, failure.message, JSON.parse(failure.details));
+}

@@ -1,0 +1,76 @@
+<?php
+// The handlers that tests/resident/conformance needs. Its README describes each.
+
+require __DIR__ . '/rowq.php';
+
+use Rowq\{Job, Outcome, StepFailed};
+
+function note(string $name): void
+{
+    file_put_contents('notes', "$name " . getmypid() . "\n", FILE_APPEND);
+}
+
+function block(string $name): void
+{
+    for (note($name); !file_exists("go-$name"); usleep(10_000)) {
+    }
+}
+
+Rowq\work([
+    'echo' => fn (Job $job) => $job->payload,
+    'block' => fn (Job $job) => block($job->payload),
+    'describe' => function (Job $job) {
+        $job->log('logged');
+        $job->progress(0.5, 'half');
+        return "$job->id $job->kind $job->queue $job->attempt $job->partitionKey $job->headers";
+    },
+    'fail' => fn (Job $job) => throw $job->payload === 'error' ? new Exception('boom') : new Outcome($job->payload, '1h', 'boom'),
+    'noisy' => function () {
+        trigger_error('a warning', E_USER_WARNING);
+        foreach ([STDOUT, STDERR] as $stream) {
+            fwrite($stream, str_repeat(str_repeat('x', 999) . "\n", 10_000));
+        }
+    },
+    'obey' => function (Job $job) {
+        try {
+            for (note('obey');; usleep(10_000)) {
+                $job->throwIfStopRequested();
+            }
+        } finally {
+            note('obeyed');
+        }
+    },
+    'saga' => function (Job $job) {
+        $job->step('reserve', fn () => note('reserve'));
+        [$payment] = $job->waitForJobs($job->push([['kind' => 'echo', 'payload' => 'paid', 'keep_result' => '1h']], 'pay'));
+        $job->step('pack', fn () => block('pack'));
+        $job->sleep('rest', 200);
+        try {
+            $job->step('ship', function () {
+                note('ship');
+                throw new StepFailed('no_stock', 'sold out', ['left' => 0]);
+            });
+        } catch (StepFailed $failure) {
+            $job->step('refund', fn () => note('refund'));
+            block('end');
+            return "{$payment['value']} $failure->errorCode {$failure->details['left']}";
+        }
+    },
+    'calls' => function (Job $job) {
+        [$parent] = $job->parents();
+        [$a, $b] = $job->parallel('both', [
+            'a' => function () {
+                note('a');
+                return 1;
+            },
+            'b' => function () {
+                note('b');
+                return @mkdir('tried') ? throw new Exception('once') : 2;
+            },
+        ], ['backoff' => 10]);
+        $job->sendEvent('ready', 'event');
+        $job->step('tell', fn () => $job->sendSignal($job->id, 'note', 'signal'));
+        [$event, $signal] = [$job->waitForEvent('ready'), $job->waitForSignal('note')];
+        return "{$parent['value']} $a $b $event $signal " . ($job->waitForEvent('never', 50) ?? 'timeout');
+    },
+]);

@@ -1,0 +1,231 @@
+#!/usr/bin/env python3
+"""supervisor_test.py ROWQ: tests what rowq does about resident processes, whatever their client is."""
+import json
+import os
+import re
+import signal
+import stat
+import subprocess
+import sys
+import unittest
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+from harness import SOON, ResidentTest, eventually, is_gone  # noqa: E402
+
+ResidentTest.command = f"exec {sys.executable} -S {Path(__file__).resolve().with_name('raw_client.py')}"
+ONE_PROCESS = ("--workers", 2, "--processes", 1)
+
+
+def saying(**hello):
+    return f"{ResidentTest.command} '{json.dumps(hello)}'"
+
+
+class Protocol(ResidentTest):
+    def test_a_broken_rule_ends_the_client_and_loses_no_job(self):
+        mistakes = {
+            "connection.sendall(b'done\\n')": "not a JSON object",
+            "connection.sendall(b'{\"type\":\"\\xff\"}\\n')": "not a JSON object",
+            "connection.sendall(b'[' * 99 + b'\\n')": "nested too deeply",
+            "connection.sendall(b'x' * 2**27)": "longer than 64 MiB",
+            "send('hello', version=1)": "not one that rowq takes during a job",
+            "send('step_done', index=0)": "not being attempted",
+            "call('step', name='a'); send('step_done', index=7)": "not being attempted",
+            "call('step', name='a'); send('step_prepare_commit')": "out of order",
+            "outcome = {}": '"outcome" must be',
+            "outcome = {'outcome': 'snooze'}": '"delay" must be',
+            "connection.shutdown(2); time.sleep(600)": "closed its connection",
+            "os._exit(0)": "exited with status 0",
+        }
+        jobs = {self.push("a", code): error for code, error in mistakes.items()}
+        self.work("--backoff", "1h..1h")
+        for job, error in jobs.items():
+            self.assertEqual(self.outcomes(job), [("failed", 1)])
+            self.assertIn(error, self.runs(job)[0]["error"])
+
+    def test_a_second_outcome_does_not_settle_the_next_job(self):
+        self.push("a", "send('outcome', outcome='ack')")
+        job = self.push("a", "note('ran')")
+        self.work("--drain").wait(SOON)
+        self.assertEqual(self.outcomes(job), [("succeeded", 1)])
+        self.assertEqual(self.noted("ran"), self.noted("start", 2))
+        self.assertIn('it has sent "outcome" while it had no job', self.log())
+
+    def test_a_bad_hello_stops_the_start(self):
+        for hello, error in ({"version": 2}, "version 1"), ({"kinds": "a"}, "array of strings"):
+            self.assertIn(error, self.rowq("work", "--resident", "--exec", saying(**hello), status=1))
+        self.assertIn("spelling", self.rowq("work", "--resident", "--exec", saying(kinds=["a"]), "--kind", "b", status=2))
+
+    def test_an_invalid_call_is_only_refused(self):
+        job = self.push("a", "outcome['result'] = call('push', jobs=[{'priority': 'high'}])['message']")
+        self.work()
+        self.assertIn(b'"priority" must be a whole number', self.result(job))
+
+    def test_a_push_has_its_options(self):
+        code = """
+one = dict(payload_base64='/wA=', queue='q', kind='k', priority=3, unique_key='u', delay='1h', partition_key='p')
+outcome['result'] = ' '.join(call('push', jobs=[one])['outcomes'][0] for _ in 'ab')"""
+        job = self.push("a", code)
+        self.work()
+        self.assertEqual(self.result(job), b"inserted duplicate")
+        row = json.loads(self.rowq("--json", "show", int(job) + 1))
+        self.assertEqual((row["queue"], row["kind"], row["state"]), ("q", "k", "scheduled"))
+
+    def test_no_step_begins_after_the_timeout(self):
+        job = self.push("a", "next(messages); note(call('step', name='late')['code'])")
+        self.work("--timeout", "50ms", "--kill-after", "1h", "--backoff", "1h..1h")
+        self.noted("interrupted")
+        self.assertEqual(self.outcomes(job), [("failed", 1)])
+
+    def test_settlements_are_reported_to_the_jobs_worker_or_else_to_another(self):
+        done, crashed = self.push("a", "pass"), self.push("a", "os._exit(3)")
+        self.push("b", "pass")
+        self.assertEqual(self.work("--drain", "--max-attempts", 1, command=saying(notify=["a"])).wait(SOON), 0)
+        self.assertEqual(
+            [name for name, _ in self.notes() if name != "start"],
+            [f"settled:{done}:ack:False", f"settled:{crashed}:dead_letter:True"])
+
+    def test_another_user_cannot_reach_the_socket(self):
+        self.work(command='echo "$ROWQ_WORKER_SOCKET" >path; exec sleep 600')
+        file = self.folder / "path"
+        path = Path(eventually(lambda: file.exists() and file.read_text().strip()))
+        self.assertEqual(stat.S_IMODE(path.parent.stat().st_mode), 0o700)
+        if os.getuid() == 0:  # even if the folder is opened, the connection is closed
+            for one in self.folder, path.parent, path:
+                one.chmod(0o777)
+            code = f"import os, socket; os.setuid(65534); s = socket.socket(1); s.connect({str(path)!r}); assert not s.recv(1)"
+            subprocess.run([sys.executable, "-c", code], check=True, timeout=SOON)
+
+
+class Stopping(ResidentTest):
+    def test_a_kill_for_one_job_costs_the_others_no_attempt(self):
+        bystander = self.push("a", "block('bystander')")
+        self.work(*ONE_PROCESS, "--kill-after", "0s", "--max-attempts", 1)
+        self.noted("bystander")
+        culprit = self.push("a", "note('child', subprocess.Popen(['sleep', '600']).pid); block('culprit')")
+        self.noted("culprit")
+        self.rowq("cancel", culprit)
+        self.runs(culprit)
+        self.assertTrue(is_gone(self.noted("culprit")) and is_gone(self.noted("child")))
+        self.noted("bystander", 2)
+        self.unblock("bystander")
+        self.assertEqual(self.outcomes(bystander, 2), [("interrupted", 1), ("succeeded", 1)])
+
+    def test_a_crash_fails_all_jobs_of_its_process(self):
+        first = self.push("a", "call('step', name='open'); block('first')")
+        self.work(*ONE_PROCESS, "--backoff", "1h..1h")
+        self.noted("first")
+        second = self.push("a", "print('last words', file=sys.stderr); os.abort()")
+        for job in first, second:
+            self.assertRegex(self.runs(job)[0]["error"], "signal 6.*last words")
+
+    def test_a_process_that_was_signalled_is_not_reused(self):
+        code = """
+signal.signal(signal.SIGUSR1, lambda *_: note('signalled'))
+note('child', subprocess.Popen(['sleep', '600']).pid)
+block('job')
+outcome = {'outcome': 'interrupted'}"""
+        job = self.push("a", code)
+        self.work("--kill-after", "1h", command=saying(stop_signal=signal.SIGUSR1))
+        self.noted("job")
+        self.rowq("cancel", job, "--timeout", "0s")
+        process = self.noted("signalled")
+        self.unblock("job")
+        self.assertEqual(self.outcomes(job), [("cancelled", 1)])
+        self.assertTrue(is_gone(process) and is_gone(self.noted("child")))
+
+    def test_a_shutdown_lets_jobs_finish_within_the_grace_period(self):
+        quick, slow = self.push("a", "note('quick'); note(next(messages)['type'])"), self.push("a", "block('slow')")
+        worker = self.work("--workers", 2, "--grace", "2s", "--kill-after", "0s")
+        self.noted("quick"), self.noted("slow")
+        worker.terminate()
+        self.assertEqual(worker.wait(SOON), 0)
+        self.noted("stopping")
+        self.assertEqual(self.outcomes(quick) + self.outcomes(slow), [("succeeded", 1), ("interrupted", 1)])
+
+    def test_no_process_outlives_a_killed_parent(self):
+        self.push("a", "note('child', subprocess.Popen(['sleep', '600']).pid); block('job')")
+        parent = self.work()
+        processes = self.noted("child"), self.noted("job")
+        parent.kill()
+        eventually(lambda: all(map(is_gone, processes)))
+
+    def test_a_service_manager_may_signal_all_processes(self):
+        job = self.push("a", "block('job')")
+        worker = self.work()
+        os.kill(self.noted("job"), signal.SIGTERM)
+        worker.terminate()
+        self.assertEqual(self.outcomes(job), [("interrupted", 1)])
+
+
+class Replacement(ResidentTest):
+    def test_after_some_jobs_or_above_a_memory_limit(self):
+        for code in "note('a')", "note('a')", "note('b'); sys.leak = b'x' * 200_000_000", "note('c')":
+            self.push("a", code)
+        self.assertEqual(self.work("--max-jobs", 2, "--max-memory", "100MB", "--drain").wait(SOON), 0)
+        self.assertEqual(self.noted("a"), self.noted("a", 2))
+        self.assertEqual(len({self.noted(name) for name in "abc"}), 3)
+        self.assertEqual(list(self.folder.glob("rowq.??????")), [])
+
+    def test_does_not_wait_for_a_long_job(self):
+        self.push("a", "block('long')")
+        self.work(*ONE_PROCESS, "--max-jobs", 1)
+        self.noted("long")
+        self.result(self.push("a", "pass"))
+        self.assertFalse(is_gone(self.noted("long")))
+
+    def test_a_command_that_stops_working_is_reported_and_costs_no_attempt(self):
+        self.work("--listen", "127.0.0.1:0")
+        address = eventually(lambda: re.search(r"listening on (\S+)", self.log()))[1]
+
+        def is_ready():
+            try:
+                return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(address + "/readyz").close() is None
+            except urllib.error.HTTPError:
+                return False
+
+        eventually(is_ready)
+        (self.folder / "broken").touch()
+        self.kill(self.noted("start"))
+        eventually(lambda: not is_ready() and self.log().count("cannot load") >= 2)
+        job = self.push("a", "pass")
+        (self.folder / "broken").unlink()
+        self.result(job)
+        self.assertEqual(self.outcomes(job), [("succeeded", 1)])
+        eventually(is_ready)
+
+
+class Configuration(ResidentTest):
+    def test_queues_share_the_processes_of_a_command(self):
+        (self.folder / "rowq.toml").write_text(f"""
+[defaults]
+table = "{self.table}"
+exec = '''{saying(kinds=["a", "mourn"])} '''
+resident = true
+processes = 1
+
+[[subscription]]
+queue = "other"
+
+[[subscription]]
+queue = "default"
+kind = [{{ name = "a", aliases = ["old"], max_attempts = 1, on_death = "mourn" }}, {{ name = "mourn" }}]
+""")
+        self.push("a", "block('other')", "--queue", "other")
+        self.push("old", "note(message['handler'] + ':' + message['kind']); outcome = {'outcome': 'drop' if message['kind'] == 'mourn' else 'retry'}")
+        self.start("--config", "rowq.toml")
+        self.assertEqual({self.noted("other"), self.noted("a:old"), self.noted("mourn:mourn")}, {self.noted("start")})
+
+    def test_options_that_do_not_fit_are_refused(self):
+        self.assertIn("--resident", self.rowq("work", "--exec", "true", "--max-jobs", 1, status=2))
+        self.assertIn("500MB", self.rowq("work", "--exec", "true", "--resident", "--max-memory", 5, status=2))
+        for keys, error in ("processes = 2", "needs resident"), ("resident = true\nbatch = 2", "remove batch"):
+            (self.folder / "rowq.toml").write_text(f'[[subscription]]\ntable = "{self.table}"\nexec = "true"\n{keys}')
+            self.assertIn(error, self.rowq("work", "--config", "rowq.toml", status=1))
+
+
+if __name__ == "__main__":
+    ResidentTest.program = os.path.abspath(sys.argv.pop(1))
+    unittest.main()

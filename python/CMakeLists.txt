@@ -16,7 +16,7 @@ endif()
 
 set(ROWQ_PREFIX "" CACHE PATH "An installed static rowq to use. Default: build this checkout")
 if(ROWQ_PREFIX)
-    find_package(rowq REQUIRED COMPONENTS metrics PATHS ${ROWQ_PREFIX} NO_DEFAULT_PATH)
+    find_package(rowq REQUIRED PATHS ${ROWQ_PREFIX} NO_DEFAULT_PATH)
     set(cli ${ROWQ_PREFIX}/bin/rowq)
 else()
     set(ROWQ_CLI ON)
@@ -26,16 +26,17 @@ else()
 endif()
 
 find_package(Python 3.11 REQUIRED COMPONENTS Interpreter Development.Module ${SKBUILD_SABI_COMPONENT})
+find_package(fmt REQUIRED)
 find_package(nanobind CONFIG REQUIRED)
 
+file(GLOB protocol_sources CONFIGURE_DEPENDS ../cli/resident/*.cpp)
 nanobind_add_module(_native STABLE_ABI NB_SUPPRESS_WARNINGS
-    native/module.cpp native/engine.cpp native/outcome_notices.cpp native/worker.cpp
-    native/worker_plan.cpp)
-set_target_properties(_native PROPERTIES UNITY_BUILD ON)
-target_include_directories(_native PRIVATE ../src)   # for foundation/platform
+    native/module.cpp native/engine.cpp native/worker.cpp ${protocol_sources})
+set_target_properties(_native PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 5)
+target_include_directories(_native PRIVATE ../cli ../src)   # the latter for foundation/platform
 target_compile_options(_native PRIVATE
     -Wall -Wextra -Wshadow -Wconversion $<$<BOOL:${ROWQ_WERROR}>:-Werror>)
-target_link_libraries(_native PRIVATE rowq::metrics rowq::rowq PkgConfig::sqlite3)
+target_link_libraries(_native PRIVATE rowq::rowq fmt::fmt PkgConfig::sqlite3)
 if(NOT APPLE)   # its linker has no such option, and binds each symbol to one library anyway
     target_link_options(_native PRIVATE LINKER:--exclude-libs,ALL)
 endif()

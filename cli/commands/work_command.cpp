@@ -200,12 +200,13 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
         else
             observer->log(line);
     }
-    const auto subscriptions = when_server_has_room(
+    auto subscriptions = when_server_has_room(
         command, *observer, [&] { return work_subscriptions(broker, globals, command); });
     if (listener && config.backlog_refresh)
         watch_backlogs(*listener, subscriptions, *config.backlog_refresh);
     const Residents residents(subscriptions, context, command.id || command.check);
-    for (const auto& work : subscriptions) {
+    for (auto& work : subscriptions) {
+        residents.add_kinds(work);
         auto added = command.relays ? add_relay_subscription(broker, work, command.check)
                                     : add_subscription(broker, work, context, residents);
         added.drain(command.drain);

@@ -28,6 +28,7 @@ namespace rowq::cli {
 
 namespace {
 
+using resident::without_timeout;
 using JobHandler = std::function<Outcome(const ShellHandler::Payload&, const Delivery&)>;
 
 bool has_handler(const Config::JobOptions& options) {
@@ -279,13 +280,6 @@ JobHandler job_handler(
     };
 }
 
-// The handlers enforce timeouts themselves, because they can kill a command or abort a request.
-template <class Options>
-Options without_timeout(Options options) {
-    options.timeout.reset();
-    return options;
-}
-
 } // namespace
 
 std::vector<Config::JobOptions> all_job_options(const Config::Subscription& subscription) {
@@ -359,7 +353,6 @@ std::vector<WorkSubscription> work_subscriptions(
 Subscription add_subscription(
     Broker& broker, WorkSubscription work, const HandlerContext& context,
     const Residents& residents) {
-    residents.add_kinds(work);
     auto& options = work.options;
     for (const auto& one : all_job_options(options)) check_job_options(work, one);
     if (!work.table.has(Role::payload)) options.row_json = true;

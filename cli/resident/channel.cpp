@@ -31,22 +31,23 @@ void Channel::write(const Json& message) const {
     for (std::string_view rest = line; !rest.empty();) {
         const auto sent = ::send(socket_.get(), rest.data(), rest.size(), MSG_NOSIGNAL);
         if (sent < 0 && errno == EINTR) continue;
-        if (sent < 0) throw ChannelClosed();
+        if (sent < 0) throw ChannelClosed(rest.size() < line.size());
         rest.remove_prefix(static_cast<std::size_t>(sent));
     }
 }
 
 Json Channel::receive() {
     for (;; read_more()) {
-        if (auto message = take_message()) return std::move(*message);
+        if (auto message = take_message(max_bytes_)) return std::move(*message);
     }
 }
 
 std::optional<Json> Channel::receive(std::chrono::milliseconds timeout) {
-    if (auto message = take_message()) return message;
+    const auto max_bytes = std::min<std::size_t>(max_bytes_, 1U << 20U);
+    if (auto message = take_message(max_bytes)) return message;
     pollfd incoming{socket_.get(), POLLIN, 0};
     if (poll(&incoming, 1, static_cast<int>(timeout.count())) > 0) read_more();
-    return take_message();
+    return take_message(max_bytes);
 }
 
 void Channel::read_more() {
@@ -57,10 +58,10 @@ void Channel::read_more() {
     received_.append(buffer.data(), static_cast<std::size_t>(size));
 }
 
-std::optional<Json> Channel::take_message() {
+std::optional<Json> Channel::take_message(std::size_t max_bytes) {
     searched_ = std::min(received_.find('\n', searched_), received_.size());
-    if (searched_ > max_bytes_)
-        throw ProtocolError(fmt::format("a message is longer than {} MiB", max_bytes_ >> 20U));
+    if (searched_ > max_bytes)
+        throw ProtocolError(fmt::format("a message is longer than {} MiB", max_bytes >> 20U));
     if (searched_ == received_.size()) return std::nullopt;
     auto message = parse_message(std::string_view(received_).substr(0, searched_));
     received_.erase(0, std::exchange(searched_, 0) + 1);

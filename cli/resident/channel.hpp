@@ -13,7 +13,11 @@ inline constexpr const char* worker_socket_variable = "ROWQ_WORKER_SOCKET";
 
 class ChannelClosed : public std::runtime_error {
 public:
-    ChannelClosed() : std::runtime_error("the job's worker has closed the connection") {}
+    explicit ChannelClosed(bool within_message = false)
+        : std::runtime_error("the job's worker has closed the connection"),
+          is_within_message(within_message) {}
+
+    bool is_within_message; // a part of the message has been sent
 };
 
 // Thread safe, but only one thread at a time may receive.
@@ -30,7 +34,8 @@ public:
 
     // These throw ChannelClosed and ProtocolError.
     [[nodiscard]] Json receive();
-    // Returns nothing unless a whole message has arrived within about that time.
+    // Returns nothing unless a whole message has arrived within about that time. For a thread that must not be
+    // held up, so the message must not exceed 1 MiB.
     [[nodiscard]] std::optional<Json> receive(std::chrono::milliseconds timeout);
 
     [[nodiscard]] int descriptor() const noexcept { return socket_.get(); }
@@ -41,7 +46,7 @@ public:
 private:
     void write(const Json& message) const;
     void read_more();
-    [[nodiscard]] std::optional<Json> take_message();
+    [[nodiscard]] std::optional<Json> take_message(std::size_t max_bytes);
 
     const platform::Descriptor socket_;
     const std::size_t max_bytes_;

@@ -49,7 +49,8 @@ void Conversation::talk(const std::optional<std::string>& payload) {
         worker_.channel.send(message);
         was_sent_ = true;
         report_ = answer_calls();
-    } catch (const ChannelClosed&) {
+    } catch (const ChannelClosed& closed) {
+        was_undelivered_ = !was_sent_ && !closed.is_within_message;
         return wait_for_process(exit_time);
     } catch (
         const std::exception& error) { // also if memory has run out, as the handler must not go on
@@ -90,7 +91,7 @@ Conversation::Report Conversation::answer_calls() {
             worker_.channel.send(answer(message));
         } else {
             const bool was_interrupted = members.text("outcome") == "interrupted";
-            if (was_interrupted && dispatcher_) // which also ends a step that is open
+            if (was_interrupted && dispatcher_ && was_asked_to_stop())
                 static_cast<void>(dispatcher_->call({{"type", "halt"}}));
             return {
                 .outcome = was_interrupted ? std::nullopt : std::optional(read_outcome(members)),
@@ -105,17 +106,24 @@ Conversation::Report Conversation::answer_calls() {
 Json Conversation::answer(const Json& call) try {
     if (!dispatcher_)
         dispatcher_.emplace(job_, *settings_.table, [this] { return cause_ == Cause::timed_out; });
+    // Such a job would be given back for ever, and never use an attempt.
+    if (call.at("type") == "halt" && !Members(call).has("error") && !was_asked_to_stop())
+        return dispatcher_->call({{"type", "halt"}, {"error", "the handler has stopped unasked"}});
     return dispatcher_->call(call);
 } catch (const Suspended&) {
     return error_reply("suspended", "the job has to wait");
 } catch (const Interrupted&) {
-    const std::lock_guard lock(mutex_);
-    knows_of_shutdown_ = true;
+    was_call_interrupted_ = true;
     return error_reply("interrupted", "the job has to stop");
 } catch (const JobFailure& failure) {
     return error_reply("job_failure", failure.what());
 } catch (const Error& error) {
     return error_reply(to_string(error.code()), error.what(), error.outcome_unknown());
+}
+
+bool Conversation::was_asked_to_stop() const {
+    const std::lock_guard lock(mutex_);
+    return cause_ != Cause::none || knows_of_shutdown_ || was_call_interrupted_;
 }
 
 Conversation::Cause Conversation::cause_to_stop(Time now, Shutdown shutdown) const {
@@ -127,11 +135,13 @@ Conversation::Cause Conversation::cause_to_stop(Time now, Shutdown shutdown) con
 
 void Conversation::watch(Time now, Shutdown shutdown) {
     const std::lock_guard lock(mutex_);
-    if (kill_at_ && now >= *kill_at_ && !std::exchange(has_killed_, true))
-        worker_.process->kill(fmt::format(
-            cause_ == Cause::none ? fmt::runtime("it has closed its connection during job {}")
-                                  : fmt::runtime("job {} did not stop when it was asked to"),
-            to_string(job_.id())));
+    if (kill_at_ && now >= *kill_at_) {
+        kill_at_.reset();
+        const auto id = to_string(job_.id());
+        has_killed_ |= worker_.process->kill(
+            cause_ == Cause::none ? "it has closed its connection during job " + id
+                                  : "job " + id + " did not stop when it was asked to");
+    }
     if (has_ended_) return;
     if (cause_ == Cause::none) {
         cause_ = cause_to_stop(now, shutdown);
@@ -172,7 +182,7 @@ Outcome Conversation::conclude_from(const Report& report) const {
     if (outcome == ack() && report.result_error) job_.omit_result(*report.result_error);
     if (outcome == ack() && report.result) job_.set_result(*report.result);
     if (!has_failed) return outcome;
-    if (cause_ != Cause::none || (!report.outcome && knows_of_shutdown_)) return release(job_);
+    if (cause_ != Cause::none || (!report.outcome && was_asked_to_stop())) return release(job_);
     throw JobFailure(report.error.value_or("the handler has failed"), chosen, report.details);
 }
 
@@ -182,7 +192,8 @@ Outcome Conversation::conclude_from(const Process::Ending& ending, bool is_stopp
     const auto how = "the handler's process " + ending.how;
     if (cause_ == Cause::timed_out) throw timeout(how, std::nullopt, ending.last_output);
     const bool was_bystander = ending.was_killed && !has_killed_;
-    if (cause_ != Cause::none || was_bystander || (is_stopping && ending.was_terminated))
+    if (cause_ != Cause::none || was_bystander || was_undelivered_ ||
+        (is_stopping && ending.was_terminated))
         return release(job_);
     throw JobFailure(how, std::nullopt, ending.last_output);
 }

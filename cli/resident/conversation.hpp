@@ -43,6 +43,7 @@ public:
     [[nodiscard]] bool was_terminated() const noexcept {
         return ending_ && ending_->was_terminated;
     }
+    [[nodiscard]] bool has_timed_out() const noexcept { return cause_ == Cause::timed_out; }
     // Returns or throws as a C++ handler would.
     [[nodiscard]] Outcome conclude(bool is_stopping);
 
@@ -58,6 +59,7 @@ private:
 
     [[nodiscard]] Report answer_calls();
     [[nodiscard]] Json answer(const Json& call);
+    [[nodiscard]] bool was_asked_to_stop() const;
     [[nodiscard]] Cause cause_to_stop(Time now, Shutdown shutdown) const;
     void wait_for_process(std::chrono::milliseconds patience);
     [[nodiscard]] Outcome conclude_from(const Report& report) const;
@@ -72,11 +74,13 @@ private:
     std::optional<Dispatcher> dispatcher_; // a job without calls does not pay for it
     std::optional<Report> report_;
     std::optional<Process::Ending> ending_;
-    std::string violation_; // of the protocol
+    std::string violation_;             // of the protocol
+    bool was_undelivered_ = false;      // the process was gone before the job was sent
+    bool was_call_interrupted_ = false; // the engine may learn of a stop before watch() does
 
     std::atomic<bool> was_sent_ = false;
     std::atomic<Cause> cause_ = Cause::none;
-    std::mutex mutex_; // guards what follows
+    mutable std::mutex mutex_; // guards what follows
     bool has_ended_ = false, knows_of_shutdown_ = false, knows_cause_ = false;
     bool was_signalled_ = false;
     std::optional<Time> kill_at_;

@@ -26,7 +26,8 @@ struct Hello {
     }
 };
 
-// The process at the other end of some workers. Thread safe. Only wait_for_end() blocks.
+// The process at the other end of some workers: a child of `rowq work`, or a program that embeds a Python worker.
+// Thread safe. Only wait_for_end() blocks.
 //
 // A `reason` completes "the process is replaced, because ..".
 class Process {
@@ -50,7 +51,8 @@ public:
     virtual void retire(const std::string& reason) = 0;
     [[nodiscard]] virtual bool is_retiring() const = 0;
     virtual void send_signal(pid_t member, int signal) = 0;
-    virtual void kill(const std::string& reason) = 0;
+    // Returns false if it was killed or had exited already.
+    virtual bool kill(const std::string& reason) = 0;
     // Returns once neither the process nor any of its children runs.
     [[nodiscard]] virtual Ending wait_for_end() = 0;
 };

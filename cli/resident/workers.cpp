@@ -16,6 +16,7 @@ namespace {
 constexpr auto tick = 50ms;           // how late a request to stop may be
 constexpr auto first_patience = 20ms; // for the answer to a ping, until another worker is asked
 constexpr auto max_wait_for_worker = 10s;
+constexpr auto delay_while_down = 3s;
 constexpr auto max_silence = 30s;    // until the process is replaced
 constexpr auto max_reservation = 5s; // while a settlement stalls
 
@@ -52,7 +53,7 @@ Workers::~Workers() { close(); }
 void Workers::add(WorkerPtr worker) {
     const std::lock_guard lock(mutex_);
     if (is_closed_) return worker->channel.interrupt();
-    silent_.push_back({std::move(worker)});
+    silent_.push_back({std::move(worker), Clock::now()});
     watcher_woken_.set();
 }
 
@@ -73,15 +74,19 @@ Outcome Workers::run(
     };
     const auto deadline = Clock::now() + max_wait_for_worker;
     const auto& handler = settings.handler.empty() ? job.kind() : settings.handler;
-    auto worker = acquire(deadline, is_unwanted);
-    for (; worker && worker->hello->handles(handler) && !worker->process->begin_job();
-         worker = acquire(deadline, is_unwanted))
-        worker->channel.interrupt();
-    if (!worker && is_unwanted()) return release(job);
-    if (!worker) throw HandlerNotStarted("no resident process is ready to take the job");
-    if (!worker->hello->handles(handler)) {
-        make_free(worker);
-        return postpone_unhandled(handler);
+    WorkerPtr worker;
+    for (bool has_begun = false; !has_begun;) {
+        worker = acquire(deadline, [&] { return is_down_ || is_unwanted(); });
+        if (!worker && is_unwanted()) return release(job);
+        if (!worker && is_down_)
+            return snooze(delay_while_down); // so that other kinds get their turn
+        if (!worker) throw HandlerNotStarted("no resident process is ready to take the job");
+        if (!worker->hello->handles(handler)) {
+            make_free(worker);
+            return postpone_unhandled(handler);
+        }
+        has_begun = worker->process->begin_job();
+        if (!has_begun) worker->channel.interrupt();
     }
 
     Conversation conversation(*worker, job, settings);
@@ -91,7 +96,8 @@ Outcome Workers::run(
     if (conversation.has_process_ended()) worker = nullptr;
     const auto pass_worker_on = [&](bool has_acked) {
         if (wants_notice && (has_acked || !job.cancelled()))
-            notify_when_settled(worker, payload, job, settings, has_acked);
+            notify_when_settled(
+                worker, payload, job, settings, has_acked, conversation.has_timed_out());
         else if (worker)
             make_free(worker);
     };
@@ -173,25 +179,19 @@ void Workers::make_free(WorkerPtr worker) {
     changed_.notify_all();
 }
 
-bool Workers::wait_for_free_worker(std::chrono::milliseconds limit) {
-    auto worker = acquire(Clock::now() + limit, [] { return false; });
-    if (!worker) return false;
-    make_free(std::move(worker));
-    return true;
-}
-
 // The job's own worker still has its value or its exception, so it waits for the notice.
 void Workers::notify_when_settled(
     const WorkerPtr& worker, const std::optional<std::string>& payload, const Delivery& job,
-    const JobSettings& settings, bool has_acked) {
+    const JobSettings& settings, bool has_acked, bool has_timed_out) {
     const auto now = Clock::now();
     if (const std::lock_guard lock(mutex_); worker) reserved_.push_back({worker, now});
-    const auto notify = [self = shared_from_this(), worker, now, payload,
+    const auto notify = [self = shared_from_this(), worker, now, payload, has_timed_out,
                          notice = describe_job(job, settings)](
                             std::optional<Outcome> outcome, const std::string& error) mutable {
         constexpr std::size_t max_error_bytes = 2'000; // so that try_send() cannot block
         notice["type"] = "settled";
         notice["outcome"] = outcome ? to_string(outcome->type()) : "";
+        notice["timed_out"] = has_timed_out;
         notice["error"] = shortened(error, max_error_bytes);
         std::unique_lock lock(self->mutex_);
         const bool is_reserved = 0 < self->reserved_.remove_if([&](const Waiting& one) {
@@ -209,6 +209,19 @@ void Workers::notify_when_settled(
     options_.settlements->expect(settings.table->description.name(), job.id(), has_acked, notify);
 }
 
+// The watcher ends the write if the worker does not read. The ping tells when it has read all.
+void Workers::send_large_notice(const WorkerPtr& worker, const Json& notice) {
+    std::unique_lock lock(mutex_);
+    being_notified_ = Waiting{worker, Clock::now()};
+    lock.unlock();
+    worker->channel.send(notice);
+    worker->channel.send({{"type", "ping"}});
+    lock.lock();
+    being_notified_.reset();
+    lock.unlock();
+    add(worker);
+}
+
 void Workers::send_orphaned_notices() {
     for (std::unique_lock lock(mutex_);; lock.lock()) {
         has_notice_.wait(lock, [&] { return is_closing_ || !orphaned_notices_.empty(); });
@@ -220,8 +233,7 @@ void Workers::send_orphaned_notices() {
         const auto worker = acquire(Time::max(), [&] { return Clock::now() >= give_up_at_; });
         try {
             if (!worker) throw ChannelClosed();
-            worker->channel.send(notice);
-            make_free(worker);
+            send_large_notice(worker, notice);
         } catch (const ChannelClosed&) {
             if (worker) dismiss(*worker);
             options_.warn(fmt::format(
@@ -275,6 +287,8 @@ void Workers::watch(const std::stop_token& stop) {
 
 // Call with the mutex.
 void Workers::watch_waiting_workers(Time now) {
+    if (being_notified_ && now - being_notified_->since >= max_reservation)
+        dismiss(*std::exchange(being_notified_, std::nullopt)->worker);
     const auto count = free_.size();
     silent_.remove_if([&](const Waiting& one) {
         try {

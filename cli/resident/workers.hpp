@@ -20,6 +20,14 @@ namespace rowq::cli::resident {
 
 inline constexpr std::chrono::seconds default_kill_after{5};
 
+// Returns the options for the broker. A handler outside it enforces its timeout itself, because it can kill a process
+// or abort a request.
+template <class Options>
+[[nodiscard]] Options without_timeout(Options options) {
+    options.timeout.reset();
+    return options;
+}
+
 // The workers of one command. Create it with std::make_shared(). Thread safe.
 class Workers : public std::enable_shared_from_this<Workers> {
 public:
@@ -44,8 +52,8 @@ public:
     [[nodiscard]] Handler handler(
         std::string kind, const Config::JobOptions& options, std::shared_ptr<JobTable> table);
 
-    // Returns true once a worker has dealt with all that was sent to it, and false after `limit`.
-    [[nodiscard]] bool wait_for_free_worker(std::chrono::milliseconds limit);
+    // While its command cannot be started, jobs do not wait for a worker.
+    void set_down(bool is_down) noexcept { is_down_ = is_down; }
 
     // Call it after the broker has stopped. Sends the remaining notices, and closes the free workers' connections.
     void close();
@@ -54,7 +62,7 @@ private:
     using WorkerPtr = std::shared_ptr<Worker>;
     struct Waiting {
         WorkerPtr worker;
-        Time since = Clock::now();
+        Time since;
     };
 
     [[nodiscard]] Outcome run(
@@ -68,12 +76,14 @@ private:
     [[nodiscard]] bool is_stopping_soon() const;
     void notify_when_settled(
         const WorkerPtr& worker, const std::optional<std::string>& payload, const Delivery& job,
-        const JobSettings& settings, bool has_acked);
+        const JobSettings& settings, bool has_acked, bool has_timed_out);
+    void send_large_notice(const WorkerPtr& worker, const Json& notice);
     void send_orphaned_notices();
     void watch(const std::stop_token& stop);
     void watch_waiting_workers(Time now);
 
     const Options options_;
+    std::atomic<bool> is_down_ = false;
     std::mutex
         mutex_; // guards what follows, and is locked before that of a conversation or a process
     std::condition_variable changed_, has_notice_;
@@ -82,7 +92,8 @@ private:
     std::list<Waiting> reserved_;     // for the notice about their last job
     std::list<std::monostate> turns_; // of the threads in acquire(), so that none is passed over
     std::list<Conversation*> conversations_;
-    std::deque<Json> orphaned_notices_; // their own worker is gone
+    std::deque<Json> orphaned_notices_;     // their own worker is gone
+    std::optional<Waiting> being_notified_; // of one of those
     std::set<std::string> unhandled_kinds_;
     bool is_watcher_idle_ = false;
     bool is_closing_ = false, is_closed_ = false;

@@ -113,13 +113,14 @@ void ChildProcess::send_signal(pid_t member, int signal) {
     if (!has_exited_ && member > 0 && getsid(member) == pid_) ::kill(member, signal);
 }
 
-void ChildProcess::kill(const std::string& reason) {
+bool ChildProcess::kill(const std::string& reason) {
     const std::lock_guard lock(mutex_);
-    if (has_exited_ || state_.was_killed) return;
+    if (has_exited_ || state_.was_killed) return false;
     retire_locked(reason);
     state_.reason = reason;
     state_.was_killed = true;
     ::kill(-pid_, SIGKILL);
+    return true;
 }
 
 Process::Ending ChildProcess::wait_for_end() {
@@ -140,6 +141,10 @@ std::shared_ptr<Worker> ChildProcess::accept() {
         kill("rowq has no file descriptor for its connection; raise the limit (ulimit -n)");
     const auto peer = accepted ? platform::local_peer(accepted.get()) : std::nullopt;
     if (!peer || peer->user != geteuid()) return nullptr;
+    if (getsid(peer->process) != pid_) {
+        kill("its handler runs in another session or container, where rowq could not stop it");
+        return nullptr;
+    }
     auto worker = std::make_shared<Worker>(std::move(accepted), shared_from_this(), peer->process);
     connections_.push_back(worker);
     if (connections_.size() == workers) listener_.reset();

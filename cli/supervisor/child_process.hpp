@@ -42,7 +42,7 @@ public:
     void retire(const std::string& reason) override;
     [[nodiscard]] bool is_retiring() const override;
     void send_signal(pid_t member, int signal) override;
-    void kill(const std::string& reason) override;
+    bool kill(const std::string& reason) override;
     [[nodiscard]] Ending wait_for_end() override;
 
     [[nodiscard]] State state() const;

@@ -15,6 +15,7 @@ constexpr auto max_exit_time = 15s; // from the end of a retiring process's last
 constexpr auto first_backoff = 100ms, max_backoff = 10'000ms;
 // A process that ends sooner without having had a job has failed to start. One that has not connected by then is reported.
 constexpr auto start_time = 10s;
+constexpr auto max_start_time = 5min;
 
 } // namespace
 
@@ -35,12 +36,7 @@ Supervisor::~Supervisor() { workers->close(); }
 Hello Supervisor::wait_for_hello() {
     auto& state = *published_;
     std::unique_lock lock(state.mutex);
-    const auto is_decided = [&] { return state.first_hello || !state.problem.empty(); };
-    if (!state.changed.wait_for(lock, start_time, is_decided))
-        log_(
-            LogLevel::warning,
-            "still waiting for a resident process to connect; its command needs a client of the handler protocol");
-    state.changed.wait(lock, is_decided);
+    state.changed.wait(lock, [&] { return state.first_hello || !state.problem.empty(); });
     if (!state.first_hello) throw std::runtime_error(state.problem);
     return *state.first_hello;
 }
@@ -85,6 +81,11 @@ bool Supervisor::look_after(Child& child, bool is_stopping) {
     const auto state = process.state();
     has_worked_ |= state.hello.has_value();
     if (state.hello && !ending && !std::exchange(child.has_said_hello, true)) last_failure_.clear();
+    const auto age = Clock::now() - process.started_at;
+    if (!state.hello && !ending && age >= start_time) note_slow_start(child, age);
+    if (state.hello && (state.jobs > 0 || age >= start_time) &&
+        !std::exchange(child.has_proved_itself, true))
+        failed_starts_ = 0;
     if (!state.retired_at) return false;
 
     const auto log = [&](LogLevel level, const std::string& what) {
@@ -106,16 +107,26 @@ bool Supervisor::look_after(Child& child, bool is_stopping) {
         return false;
     }
     if (ending->was_killed || state.reason.empty()) log(LogLevel::warning, ending->how);
-    if (state.jobs == 0 && (!state.hello || Clock::now() - process.started_at < start_time))
+    if (!child.has_proved_itself)
         note_failed_start(
             fmt::format("a resident process has failed to start: it {}", ending->how));
-    else
-        failed_starts_ = 0;
     return true;
 }
 
+void Supervisor::note_slow_start(Child& child, Clock::duration age) {
+    if (age >= max_start_time) child.process->kill("it has not connected within 5 minutes");
+    if (std::exchange(child.is_slow, true)) return;
+    const auto text = fmt::format(
+        "resident process {} has not connected yet; its command needs a client of the handler protocol",
+        child.process->pid());
+    log_(LogLevel::warning, text);
+    if (has_worked_) last_failure_ = text;
+}
+
+// Processes that fail together count once.
 void Supervisor::note_failed_start(const std::string& failure) {
     last_failure_ = failure;
+    if (Clock::now() < next_start_) return;
     next_start_ =
         Clock::now() + std::min(first_backoff * (1 << std::min(failed_starts_, 10)), max_backoff);
     ++failed_starts_;
@@ -129,6 +140,7 @@ void Supervisor::publish_state() {
     }
     const std::lock_guard lock(published_->mutex);
     published_->problem = hello ? "" : last_failure_;
+    workers->set_down(!published_->problem.empty());
     if (!published_->first_hello) published_->first_hello = std::move(hello);
     published_->changed.notify_all();
 }
@@ -136,10 +148,12 @@ void Supervisor::publish_state() {
 void Supervisor::wait_for_change() const {
     std::vector<pollfd> events{{changed_->descriptor(), POLLIN, 0}};
     bool must_poll = !vacancies_.empty();
-    for (const auto& [process, has_successor, has_said_hello] : children_) {
+    for (const auto& child : children_) {
+        const auto& process = child.process;
         events.push_back({process->listener(), POLLIN, 0});
         events.push_back({process->exit_descriptor(), POLLIN, 0});
-        must_poll |= process->exit_descriptor() < 0 || process->is_retiring();
+        must_poll |=
+            process->exit_descriptor() < 0 || process->is_retiring() || !child.has_said_hello;
     }
     poll(events.data(), static_cast<nfds_t>(events.size()), must_poll ? 50 : -1);
 }

@@ -33,7 +33,8 @@ public:
 private:
     struct Child {
         std::shared_ptr<ChildProcess> process;
-        bool has_successor = false, has_said_hello = false;
+        bool has_successor = false, has_said_hello = false, is_slow = false;
+        bool has_proved_itself = false; // it has had a job, or has been ready for a while
     };
 
     struct Published {
@@ -47,6 +48,7 @@ private:
     void start_processes();
     // Returns whether the process has ended.
     [[nodiscard]] bool look_after(Child& child, bool is_stopping);
+    void note_slow_start(Child& child, Clock::duration age);
     void note_failed_start(const std::string& failure);
     void publish_state();
     void wait_for_change() const;

@@ -37,7 +37,6 @@ struct BrokerConfig {
     std::function<void(NewConnection&)> on_connect;
     std::function<std::string()> password;
     std::vector<std::shared_ptr<Middleware>> middleware;
-    std::chrono::milliseconds declaration_age{0};
     bool use_control_tables = true;
 };
 } // namespace detail
@@ -103,12 +102,6 @@ public:
     /// heartbeats or counters, so Admin does not see it. The registration is checked either way.
     BrokerOptions& use_control_tables(bool on) {
         config_.use_control_tables = on;
-        return *this;
-    }
-    /// Makes the broker's declarations count as made this long before start(). A process
-    /// that a supervisor replaces thus does not win against a release that has started since. Default: 0.
-    BrokerOptions& declaration_age(std::chrono::milliseconds age) {
-        config_.declaration_age = age;
         return *this;
     }
     /// Sets the wall clock for leases and due times. Default: the host's system clock.

@@ -1,4 +1,4 @@
-"""N6: the worker's CPU time per task that does nothing. Run it with `make bench ONLY=N6`.
+"""R2: tasks that do nothing, in 8 processes. Run it with `make bench ONLY=R2`.
 
 Each worker imports this file. It gets one backlog to warm up, and is measured over a second one.
 """
@@ -13,19 +13,12 @@ import tempfile
 import time
 from importlib.metadata import version
 from pathlib import Path
+from typing import NamedTuple
 
-import celery
 import psutil
-import redis
-import rq
 
-import rowq
-
-REDIS = os.environ.get("BENCH_REDIS", "")
-app = rowq.App()
-celery_app = celery.Celery(
-    broker=f"redis+socket://{REDIS}", task_ignore_result=True, worker_prefetch_multiplier=1_000
-)
+REDIS = os.environ.get("BENCH_REDIS")
+WORKERS = 8
 
 
 def nothing(is_last):
@@ -37,13 +30,35 @@ async def nothing_async(is_last):
     nothing(is_last)
 
 
-app.task(nothing, kind="def")
-app.task(nothing_async, kind="async def")
-celery_app.task(nothing, name="nothing")
+# A worker imports only its own library, because its memory and start-up are measured.
+if REDIS:
+    import celery
+
+    app = celery.Celery(
+        broker=f"redis+socket://{REDIS}", task_ignore_result=True, task_acks_late=True
+    )
+    app.task(nothing, name="nothing")
+else:
+    import rowq
+
+    app = rowq.App()
+    app.task(nothing_async if os.environ.get("BENCH_ASYNC") else nothing, kind="nothing")
+
+
+class Figures(NamedTuple):
+    jobs_per_second: float
+    cpu_per_job: float  # in microseconds, of all the worker's processes
+    memory: float  # their proportional set size, in MB
+    start_up: float  # seconds until the first backlog is done
+    connections: int  # over TCP or to the server's socket, at the end
+
+
+def family(worker):
+    return [worker, *worker.children(recursive=True)]
 
 
 def cpu_seconds(worker):
-    return sum(sum(one.cpu_times()[:4]) for one in [worker, *worker.children(recursive=True)])
+    return sum(sum(one.cpu_times()[:4]) for one in family(worker))
 
 
 @contextlib.contextmanager
@@ -60,61 +75,100 @@ def running(command, **variables):
             process.terminate()
 
 
-def measure(command, push, jobs, **variables):
-    """Returns the microseconds of CPU per job, and the jobs per second."""
+def seconds_until_done(worker):
+    start = time.monotonic()
+    while not Path("done").exists():
+        assert worker.poll() is None, f"{worker.args} has failed"
+        time.sleep(0.005)
+    Path("done").unlink()
+    return time.monotonic() - start
+
+
+def measure(command, push, count_connections, jobs, **variables):
+    push([False] * 99 + [True])
     with running(command, **variables) as worker:
-        for count in (100, jobs):
-            worker.suspend()  # so that Celery and RQ find a backlog too
-            try:
-                push([False] * (count - 1) + [True])
-            finally:
-                worker.resume()
-            cpu, start = cpu_seconds(worker), time.monotonic()
-            while not Path("done").exists():
-                assert worker.poll() is None, f"{command} has failed"
-                time.sleep(0.005)
-            Path("done").unlink()
-        return (cpu_seconds(worker) - cpu) / jobs * 1e6, jobs / (time.monotonic() - start)
+        start_up = seconds_until_done(worker)
+        time.sleep(2)  # so that the last process has started
+        worker.suspend()  # so that Celery finds a backlog too
+        try:
+            push([False] * (jobs - 1) + [True])
+        finally:
+            worker.resume()
+        cpu_before = cpu_seconds(worker)
+        seconds = seconds_until_done(worker)
+        return Figures(
+            jobs_per_second=jobs / seconds,
+            cpu_per_job=(cpu_seconds(worker) - cpu_before) / jobs * 1e6,
+            memory=sum(one.memory_full_info().pss for one in family(worker)) / 1e6,
+            start_up=start_up,
+            connections=count_connections(worker),
+        )
 
 
-def measure_rowq(server, kind, jobs):
+def measure_celery(socket, jobs):
+    import celery
+    import redis
+
+    sender = celery.Celery(broker=f"redis+socket://{socket}")
+
+    def push(flags):
+        for flag in flags:
+            sender.send_task("nothing", [flag], ignore_result=True)
+
+    def count_connections(_):
+        sender.close()
+        return len(redis.Redis(unix_socket_path=socket).client_list()) - 1
+
+    quiet = "--without-gossip --without-mingle --without-heartbeat"
+    command = f"celery -A benchmark worker -P prefork -c {WORKERS} {quiet}"
+    return measure(command, push, count_connections, jobs, BENCH_REDIS=socket)
+
+
+def measure_rowq(server, jobs, flags="", **variables):
     database = rowq._connector.new_engine(server, "unused", is_temporary=True)
     with contextlib.closing(rowq.App(database.url)) as client:
-        task = client.external(kind)
+        task = client.external("nothing")
         return measure(
-            "rowq-worker benchmark --poll-interval 100ms",
+            f"rowq-worker benchmark --workers {WORKERS} {flags}",
             lambda flags: client.push_many(task.prepare(is_last=flag) for flag in flags),
+            lambda worker: sum(len(one.net_connections("tcp")) for one in family(worker)),
             jobs,
             ROWQ_DB=database.url,
+            **variables,
         )
 
 
 def contenders(socket, jobs):
-    sender = celery.Celery(broker=f"redis+socket://{socket}")
-    queue = rq.Queue(connection=redis.Redis(unix_socket_path=socket))
+    yield f"Celery {version('celery')}, prefork, late acks", measure_celery(socket, jobs // 10)
+    postgres = os.environ["ROWQ_TEST_POSTGRES_TCP"]
+    yield "rowq, PostgreSQL", measure_rowq(postgres, jobs)
+    yield f"the same, `--threads {WORKERS}`", measure_rowq(postgres, jobs, f"--threads {WORKERS}")
+    yield "the same, `async def`", measure_rowq(postgres, jobs, BENCH_ASYNC="1")
+    for name in ("MariaDB", "MySQL"):
+        if url := os.environ.get(f"ROWQ_TEST_{name.upper()}"):
+            yield f"rowq, {name}", measure_rowq(url.partition("?")[0], jobs)
+    yield "rowq, SQLite", measure_rowq("sqlite:", jobs)
 
-    def to_celery(flags):
-        for flag in flags:
-            sender.send_task("nothing", [flag], ignore_result=True)
 
-    def to_rq(flags):
-        queue.enqueue_many(
-            [queue.prepare_data("benchmark.nothing", [one], result_ttl=0) for one in flags]
+def report(rounds):
+    print(f"R2: tasks that do nothing, {WORKERS} workers, {len(rounds)} rounds.", end=" ")
+    print("Target: 3 times the jobs/s of Celery on Redis.")
+    print("With SQLite, the worker's CPU time includes the database's.\n")
+    print("| worker | jobs/s | ratio | CPU per job, us | memory, MB | start-up, s | connections |")
+    print("|---|---|---|---|---|---|---|")
+    baseline = next(iter(rounds[0]))
+    for name in rounds[0]:
+        median = Figures(*map(statistics.median, zip(*(one[name] for one in rounds), strict=True)))
+        ratios = [one[name].jobs_per_second / one[baseline].jobs_per_second for one in rounds]
+        print(
+            f"| {name} | {median.jobs_per_second:,.0f}",
+            f"{statistics.median(ratios):.1f} ({min(ratios):.1f} to {max(ratios):.1f})",
+            f"{median.cpu_per_job:,.0f}",
+            f"{median.memory:.0f}",
+            f"{median.start_up:.1f}",
+            f"{median.connections:.0f} |",
+            sep=" | ",
         )
-
-    solo = "celery -A benchmark:celery_app worker -P solo --without-gossip --without-mingle"
-    simple = f"rq worker -q -w rq.worker.SimpleWorker --url unix://{socket}"
-    yield (
-        f"Celery {version('celery')}, solo pool, Redis",
-        measure(f"{solo} --without-heartbeat", to_celery, jobs // 20, BENCH_REDIS=socket),
-    )
-    yield f"RQ {version('rq')}, SimpleWorker, Redis", measure(simple, to_rq, jobs // 50)
-    servers = {"PostgreSQL": "POSTGRES", "MariaDB": "MARIADB", "MySQL": "MYSQL"}
-    urls = {name: os.environ.get(f"ROWQ_TEST_{key}") for name, key in servers.items()}
-    for name, url in (urls | {"SQLite": "sqlite:"}).items():
-        for kind in ["def", "async def"] if name == "PostgreSQL" else ["def"]:
-            if url:
-                yield f"rowq, `{kind}`, {name}", measure_rowq(url, kind, jobs)
 
 
 def main():
@@ -129,21 +183,8 @@ def main():
     ):
         while not Path("redis").exists():
             time.sleep(0.01)
-        rounds = [
-            dict(contenders(f"{folder}/redis", max(options.rows, 5_000)))
-            for _ in range(options.rounds)
-        ]
-    print(
-        f"N6: tasks that do nothing, one process, {options.rounds} rounds. Target: 0.05 of Celery."
-    )
-    print("With SQLite, the worker's time includes the database's.\n")
-    print("| worker | CPU per job, us | jobs/s | CPU as a ratio of Celery's |\n|---|---|---|---|")
-    baseline = next(iter(rounds[0]))
-    for name in rounds[0]:
-        cpu, rate = (statistics.median(one[name][i] for one in rounds) for i in (0, 1))
-        ratios = [one[name][0] / one[baseline][0] for one in rounds]
-        ratio = f"{statistics.median(ratios):.3f} ({min(ratios):.3f} to {max(ratios):.3f})"
-        print(f"| {name} | {cpu:,.0f} | {rate:,.0f} | {ratio} |")
+        jobs = max(options.rows, 5_000)
+        report([dict(contenders(f"{folder}/redis", jobs)) for _ in range(options.rounds)])
 
 
 if __name__ == "__main__":

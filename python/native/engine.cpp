@@ -70,8 +70,7 @@ Engine::Engine(
     const auto options = broker_options();
     if (is_temporary) {
         url_ = temporary_.emplace(url_).url();
-        broker_ = test_broker_ =
-            std::make_shared<TestBroker>(*temporary_, broker_options().observer(test_notices));
+        broker_ = test_broker_ = std::make_shared<TestBroker>(*temporary_, options);
     } else {
         broker_ = std::make_shared<Broker>(url_, options);
     }

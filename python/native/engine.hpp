@@ -1,15 +1,13 @@
 // What a Python App needs of rowq. Knows nothing of Python, so it may run without the GIL.
 #pragma once
 
-#include "outcome_notices.hpp"
+#include "resident/settlements.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/config.hpp>
 #include <rowq/control.hpp>
 #include <rowq/json.hpp>
 #include <rowq/log.hpp>
-#include <rowq/metrics.hpp>
-#include <rowq/receiver.hpp>
 #include <rowq/rowq.hpp>
 #include <rowq/testing.hpp>
 #include <rowq/workflow.hpp>
@@ -57,7 +55,7 @@ public:
     void migrate();
     PushResult push_again(const Id& job) { return rowq::push_again(*broker_, table_, job); }
 
-    // `session` is nothing, a Tx or a ClientSession.
+    // `session` is nothing or a ClientSession.
     template <class... Connection>
     std::vector<PushResult> push(const Push& jobs, Connection&... session) {
         if (jobs.empty()) return {};
@@ -70,7 +68,7 @@ public:
 
     [[nodiscard]] const std::string& url() const noexcept { return url_; }
     [[nodiscard]] BrokerOptions broker_options() const {
-        return config_.broker_options().observer(metrics);
+        return config_.broker_options().observer(settlements);
     }
     [[nodiscard]] const AnyTable& table() const noexcept { return table_; }
     [[nodiscard]] std::shared_ptr<const Admin> admin() const {
@@ -93,9 +91,8 @@ public:
     [[nodiscard]] std::optional<Timestamp> end_of_next_delay(Timestamp now) const;
 
     const std::shared_ptr<LogBuffer> log = std::make_shared<LogBuffer>();
-    const std::shared_ptr<Metrics> metrics = std::make_shared<Metrics>(log);
-    const std::shared_ptr<OutcomeNotices> test_notices =
-        std::make_shared<OutcomeNotices>(metrics); // of test_broker()
+    const std::shared_ptr<cli::resident::Settlements> settlements =
+        std::make_shared<cli::resident::Settlements>(log);
 
 private:
     struct Clients {

@@ -1,26 +1,24 @@
 // rowq._native: converts between Python and C++. python/rowq/_native.pyi describes it.
-#include "call.hpp"
-#include "thread_interrupts.hpp"
+#include "worker.hpp"
 
 #include <rowq/internal/database.hpp>
-#include <rowq/internal/step_call.hpp>
 #include <rowq/internal/text.hpp>
 #include <rowq/json.hpp>
 #include <rowq/native/sqlite.hpp>
 #include <rowq/schedule.hpp>
 #include <rowq/version.hpp>
 
+#include <fcntl.h>
 #include <nanobind/nanobind.h>
 #include <nanobind/stl/map.h>
 #include <nanobind/stl/optional.h>
+#include <nanobind/stl/pair.h>
 #include <nanobind/stl/shared_ptr.h>
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/string_view.h>
 #include <nanobind/stl/variant.h>
 #include <nanobind/stl/vector.h>
 #include <sqlite3.h>
-
-#include <future>
 
 namespace nb = nanobind;
 
@@ -45,9 +43,10 @@ struct nanobind::detail::type_caster<rowq::Id> {
 
 namespace rowq::python { namespace {
 
-using Job = Worker::Job;
 using Text = const std::string&;
 using Microseconds = std::chrono::microseconds;
+using Milliseconds = std::chrono::milliseconds;
+using Steady = std::chrono::steady_clock;
 
 // While it exits, Python before 3.14 ends each daemon thread that asks for the GIL by unwinding its
 // stack, which would abort the process in C++. Such a thread stays here instead.
@@ -151,15 +150,6 @@ nb::object to_python(const JobGroupStatus& one) {
 nb::object to_python(const PushResult& one) {
     return nb::make_tuple(one.id, to_string(one.outcome));
 }
-nb::object to_python(const StepFailed& one) {
-    return nb::make_tuple(
-        to_str(one.code()), to_str(one.what()), to_str(one.details()), to_str(one.trace()),
-        to_str(one.step()));
-}
-nb::object to_python(const StepResult& one) {
-    return one.failure ? to_python(*one.failure) : to_bytes(one.value);
-}
-nb::object to_python(const StepStatement& one) { return nb::make_tuple(one.sql, one.needs_row); }
 nb::object to_python(const RecordedFailure& one) {
     return nb::make_tuple(to_str(one.message), to_str(one.worker));
 }
@@ -273,33 +263,16 @@ Limit read_limit(nb::handle dict) {
     return to;
 }
 
-WorkerPlan read_plan(
-    const Config& file, Text table, const nb::list& queues, const nb::list& limits,
-    const nb::dict& options) {
-    AppDeclarations app;
-    for (const auto item : limits) app.limits.push_back(read_limit(item));
-    for (const auto item : queues) {
-        const Fields read(item);
-        auto& to = app.queues.emplace_back();
-        read("name", to.name)("priority", to.share.priority)("weight", to.share.weight);
-        if (const auto own = read.find<nb::dict>("options")) to.options = read_options(*own);
-    }
-    return {file, table, app, read_options(options)};
-}
-
-WorkerSettings read_settings(
-    const WorkerPlan& plan, const nb::dict& options, const nb::dict& tasks,
-    const nb::list& schedules) {
-    WorkerSettings to{plan};
-    const Fields read(options);
-    read("drain", to.drain)("stuck_after", to.stuck_after)("uses_main_thread", to.uses_main_thread);
-    read("max_jobs", to.max_jobs)("max_memory", to.max_memory)("hooks", to.hooks)(
-        "is_async", to.is_async);
-    read("death_hooks", to.death_hooks)("declaration_age", to.declaration_age);
-    read("exports_metrics", to.exports_metrics)("exports_backlog", to.exports_backlog);
-    for (const auto [kind, own] : tasks) to.tasks[nb::cast<std::string>(kind)] = read_options(own);
-    for (const auto item : schedules) to.schedules.push_back(read_schedule(item));
-    return to;
+// Returns the table and the queue of each entry in a section of the file.
+std::vector<std::pair<std::string, std::string>> places_in(const Config& file, Text section) {
+    std::vector<std::pair<std::string, std::string>> all;
+    if (section == "limit")
+        for (const auto& one : file.limits) all.emplace_back(one.table, one.limit.queue);
+    else if (section == "schedule")
+        for (const auto& one : file.schedules) all.emplace_back(one.table, one.schedule.queue);
+    else
+        for (const auto& one : file.subscriptions) all.emplace_back(one.table, one.queue);
+    return all;
 }
 
 // Sends a push's statements through a rowq._sessions.Session, on the thread of the push.
@@ -396,12 +369,6 @@ void raise_in_python(const std::exception_ptr& thrown, void* factory) {
         raise(
             is_full ? "server_full" : to_string(error.code()), error.what(),
             error.outcome_unknown());
-    } catch (const JobFailure& failure) {
-        raise("job_failure", failure.what(), false);
-    } catch (const Interrupted&) {
-        raise("interrupted", "the job has to stop", false);
-    } catch (const Suspended&) {
-        raise("suspended", "the job has to wait", false);
     }
 }
 
@@ -568,7 +535,7 @@ void define_options(nb::module_& module) {
         for (const auto& one : declared_options())
             all.append(nb::make_tuple(one.name, nb::make_tuple(
                 one.type, one.words, one.help + ". Default: " + one.default_text,
-                one.scope == Option::Scope::service)));
+                one.scope == Option::Scope::service, one.scope < Option::Scope::subscription)));
         return all;
     });
     module.def("check_options", [](const nb::dict& options) {
@@ -588,13 +555,9 @@ void define_options(nb::module_& module) {
         })
         .def("url", &Config::url)
         .def_prop_ro("table", [](Config& self) { return self.defaults.table; })
-        .def("plan", &read_plan);
+        .def("places", &places_in);
     module.def("check_limit", [](const nb::dict& limit) { read_limit(limit); });
-    nb::class_<WorkerPlan>(module, "WorkerPlan")
-        .def_ro("workers", &WorkerPlan::workers)
-        .def_prop_ro("grace", [](WorkerPlan& self) { return Microseconds(self.grace).count(); })
-        .def_prop_ro("listen", [](WorkerPlan& self) { return self.config.listen; })
-        .def_prop_ro("logs_json", [](WorkerPlan& self) { return self.config.log_format == LogFormat::json; });
+    module.def("parse_size", &parse_size);
 }
 
 void define_engine(nb::module_& module) {
@@ -605,6 +568,7 @@ void define_engine(nb::module_& module) {
         .def("creation_sql", &Engine::creation_sql)
         .def("replication_check", &Engine::replication_check)
         .def_prop_ro("url", &Engine::url)
+        .def_prop_ro("order", [](Engine& self) { return to_string(self.table().order()); })
         .def("take_log", [](Engine& self) { return to_python(self.log->take()); })
         .def("push", [](Engine& self, const nb::list& jobs, nb::handle session) {
             return to_python(PythonSession::through(session, [&, push = read_push(jobs)](auto&... in) {
@@ -673,217 +637,25 @@ void define_engine(nb::module_& module) {
 }
 
 void define_worker(nb::module_& module) {
-    module.def("withdraw_exception", &interrupts::withdraw_exception);
-    module.def("make_sleep_wakeable", &interrupts::make_sleep_wakeable);
-    nb::enum_<Worker::Mode>(module, "Mode")
-        .value("EMBEDDED", Worker::Mode::embedded)
-        .value("STANDALONE", Worker::Mode::standalone)
-        .value("SUPERVISED", Worker::Mode::supervised);
     nb::class_<Worker>(module, "Worker")
-        .def(nb::new_([](Engine& engine, const WorkerPlan& plan, const nb::dict& options,
-                         const nb::dict& tasks, const nb::list& schedules) {
-            return make_for_process<Worker>(
-                engine.shared_from_this(), read_settings(plan, options, tasks, schedules));
+        .def(nb::new_([](Engine& engine, Text plan, bool drains) {
+            return make_for_process<Worker>(engine.shared_from_this(), parse_config(plan, "the worker's options"), drains);
         }))
-        .def("take", [](Worker& self) { // passing the GIL on would cost more than a short task
-            auto job = self.take(false);
-            return job ? job : waiting([&] { return self.take(true); });
+        .def("check", &Worker::check, Waits())
+        .def("start", [](Worker& self, std::size_t workers) {
+            nb::list sockets;
+            for (auto& one : waiting([&] { return self.start(workers); })) {
+                sockets.append(fcntl(one.get(), F_DUPFD_CLOEXEC, 0));
+                one = platform::Descriptor();
+            }
+            return sockets;
         })
-        .def("take_coroutine", &Worker::take_coroutine)
-        .def("next_notice", [](Worker& self) { return self.notices().next(); }, Waits())
-        .def("wait_for_hooks", [](Worker& self, std::int64_t limit) {
-            return self.notices().wait_until_delivered(Milliseconds(limit / 1'000));
-        }, Waits())
-        .def("watch", &Worker::watch, Waits())
-        .def("status", &Worker::status, Waits())
-        .def("note_python_runs", &Worker::note_python_runs, nb::arg(), nb::arg().none())
-        .def("request_stop", &Worker::request_stop)
+        .def("wait", &Worker::wait, Waits())
+        .def("request_stop", &Worker::request_stop, Waits())
         .def("abandon_after_exit", &abandon_after_exit)
-        .def_prop_ro("grace_is_over", &Worker::grace_is_over)
-        .def_prop_ro("is_exiting", &Worker::is_exiting)
-        .def("block_python", [](Worker& self) { self.block_python(); })
-        .def("set_suspended", &Worker::set_suspended);
-}
-
-const char* interruption_of(Job& job) {
-    const char* cause = "lost";
-    job.worker->with_delivery(job, [&](Delivery& delivery) {
-        cause = delivery.timed_out()                     ? "timed_out"
-                : delivery.cancelled()                   ? "cancelled"
-                : delivery.stop_token().stop_requested() ? "lost"
-                : job.worker->grace_is_over()            ? "stopped"
-                : job.worker->stopping()                 ? "stopping" : "";
-    });
-    return cause;
-}
-
-void note_forced(Job& job, Text cause) {
-    job.was_interrupted = true;
-    if (job.forced_by.empty()) job.forced_by = cause;
-}
-
-// A Receiver has no workers of its own that sync_settle could hold up, so the task's thread waits.
-void ack_job(Job& job, Text result) {
-    constexpr std::chrono::seconds max_wait{30};
-    std::future<void> settled;
-    job.worker->with_delivery(job, [&](Delivery& delivery) {
-        delivery.set_result(result);
-        job.has_acked = true;
-        if (!job.source.sync_settle) return delivery.settle_async(ack());
-        const auto promise = std::make_shared<std::promise<void>>();
-        settled = promise->get_future();
-        delivery.settle_async(ack(), [promise](const Error*) { promise->set_value(); });
-    });
-    if (settled.valid()) waiting([&] { settled.wait_for(max_wait); });
-}
-
-void ack_job_without_result(Job& job, Text reason) {
-    job.worker->with_delivery(job, [&](Delivery& delivery) {
-        delivery.omit_result(reason);
-        delivery.settle_async(ack());
-    });
-}
-
-void define_job(nb::module_& module) {
-    nb::class_<Job>(module, "Job")
-        .def_ro("id", &Job::id)
-        .def_ro("attempt", &Job::attempt)
-        .def_ro("kind", &Job::kind)
-        .def_prop_ro("task", [](Job& self) { return self.source.tasks.at(self.kind); })
-        .def_ro("keeps_result", &Job::keeps_result)
-        .def_prop_ro("queue", [](Job& self) { return to_str(self.queue); })
-        .def_prop_ro("headers", [](Job& self) { return to_str(self.headers); })
-        .def_prop_ro("payload", [](Job& self) { return to_bytes(self.payload); })
-        .def_prop_ro("partition_key", [](Job& self) {
-            return self.partition_key ? to_str(*self.partition_key) : nb::none();
-        })
-        .def_prop_ro("interruption", &interruption_of)
-        .def_prop_ro("was_interrupted", [](Job& self) { return self.was_interrupted.load(); })
-        .def("note_interrupted", [](Job& self) { self.was_interrupted = true; })
-        .def_ro("forced_by", &Job::forced_by)
-        .def("note_forced", &note_forced)
-        .def("raise_in_thread", [](Job& self, interrupts::ThreadId thread, nb::handle frame, nb::handle type, Text cause) {
-            if (self.was_interrupted || !interrupts::raise_in_thread(thread, frame, type)) return false;
-            note_forced(self, cause); // before the thread can run again
-            return true;
-        })
-        .def("set_progress", [](Job& self, double fraction, Text message) {
-            self.worker->with_delivery(self, [&](Delivery& it) { it.set_progress(fraction, message); });
-        })
-        .def("log", [](Job& self, Text text) {
-            self.worker->with_delivery(self, [&](Delivery& it) { it.log(text); });
-        })
-        .def("ack", &ack_job)
-        .def("ack_without_result", &ack_job_without_result)
-        .def("release", [](Job& self) { self.worker->with_delivery(self, release_job); })
-        .def("snooze", [](Job& self, std::int64_t delay) {
-            self.worker->with_delivery(self, [&](Delivery& it) {
-                it.settle_async(snooze(Microseconds(delay)));
-            });
-        })
-        .def("fail", [](Job& self, Text message, Text traceback, bool dies, std::int64_t delay) {
-            std::optional<Outcome> outcome;
-            if (dies || delay >= 0) outcome = dies ? dead_letter() : retry_after(Microseconds(delay));
-            self.worker->with_delivery(self, [&](Delivery& it) {
-                it.fail(JobFailure(message, outcome, traceback));
-            });
-        });
-}
-
-Workflow::Timeout to_timeout(std::int64_t microseconds) {
-    return microseconds < 0 ? Workflow::Timeout() : Milliseconds(microseconds / 1'000);
-}
-
-StepOptions read_step_options(const nb::dict& given) {
-    StepOptions to;
-    const Fields read(given);
-    read("key", to.key)("max_attempts", to.max_attempts)("concurrency", to.concurrency);
-    read("backoff", to.backoff)("max_backoff", to.max_backoff);
-    return to;
-}
-
-std::optional<std::size_t> begin_steps(
-    Call& call, Text name, const std::optional<std::vector<std::string>>& members, const nb::dict& options) {
-    return waiting([&, read = read_step_options(options)] {
-        call.begin(name, members, read);
-        return call.steps_unless_stopping()->next();
-    });
-}
-
-void fail_step(Call& call, std::size_t index, const std::vector<std::string>& texts, Text kind, std::int64_t delay) {
-    const Outcome outcome = kind == "retry"         ? retry()
-                            : kind == "retry_after" ? retry_after(Microseconds(delay))
-                            : kind == "snooze"      ? snooze(Microseconds(delay)) : dead_letter();
-    const StepFailed::Contents contents{texts.at(0), texts.at(1), texts.at(2), texts.at(3)};
-    call.steps_unless_stopping()->fail(index, StepFailed(contents), outcome);
-}
-
-nb::object push_in_step(Call& call, Text name, const nb::dict& options, const nb::list& jobs) try {
-    return nb::cast(waiting([&, read = read_step_options(options), push = read_push(jobs)] {
-        return call.push(name, read, push);
-    }));
-} catch (const StepFailed& failure) {
-    return to_python(failure);
-}
-
-nb::object wait_for_any(Call& call, Text name, const std::vector<std::string>& events,
-                        const std::vector<std::string>& signals, const std::vector<Id>& jobs, std::int64_t timeout) {
-    std::vector<WaitTarget> targets;
-    for (const auto& one : events) targets.push_back(WaitTarget::event(one));
-    for (const auto& one : signals) targets.push_back(WaitTarget::signal(one));
-    for (const auto& one : jobs) targets.push_back(WaitTarget::job(one));
-    const auto winner = waiting([&] { return call.workflow().wait_for_any(name, targets, to_timeout(timeout)); });
-    if (!winner) return nb::none();
-    return nb::make_tuple(static_cast<int>(winner->target.type), winner->target.name, to_bytes(winner->value),
-                          winner->job ? to_python(*winner->job) : nb::none());
-}
-
-void define_call(nb::module_& module) {
-    nb::class_<Call>(module, "Call")
-        .def(nb::init<Job&>(), nb::keep_alive<1, 2>())
-        .def("halt", [](Call& self, const std::optional<std::string>& failure) {
-            failure ? self.workflow().halt(JobFailure(*failure)) : self.workflow().halt();
-        }, nb::arg().none() = nb::none())
-        .def("kill_job", [](Call& self, Text message) {
-            self.workflow().halt(JobFailure(message, dead_letter()));
-            throw JobFailure(message);
-        })
-        .def("close", [](Call& self) { self.workflow().close(); })
-        .def("added", [](Call& self, Text name, Text key) { return self.workflow().added(name, key); }, Waits())
-        .def("removed", [](Call& self, Text name, Text key) { return self.workflow().removed(name, key); }, Waits())
-        .def("begin", &begin_steps, nb::arg(), nb::arg().none(), nb::arg())
-        .def("next", [](Call& self) { return self.steps_unless_stopping()->next(); }, Waits())
-        .def("finish", [](Call& self, std::size_t index, Text value) { self.steps()->finish(index, value); }, Waits())
-        .def("fail", &fail_step, Waits())
-        .def("first_statements", [](Call& self) {
-            return to_python(waiting([&] { return self.steps()->first_statements(); }));
-        })
-        .def("last_statements", [](Call& self, Text value) {
-            return to_python(waiting([&] { return self.steps()->last_statements(value); }));
-        })
-        .def("end_transaction", [](Call& self) { self.steps()->end_transaction(); }, Waits())
-        .def("end", [](Call& self) { return to_python(self.steps()->end()); })
-        .def("drop_steps", &Call::drop_steps)
-        .def("push", &push_in_step)
-        .def("sleep", [](Call& self, Text name, std::int64_t duration) {
-            self.workflow().sleep(name, Milliseconds(duration / 1'000));
-        }, Waits())
-        .def("wait_for_event", [](Call& self, Text name, std::int64_t timeout) {
-            return to_bytes(waiting([&] { return self.workflow().wait_for_event(name, to_timeout(timeout)); }));
-        })
-        .def("wait_for_signal", [](Call& self, Text name, std::int64_t timeout) {
-            return to_bytes(waiting([&] { return self.workflow().wait_for_signal(name, to_timeout(timeout)); }));
-        })
-        .def("wait_for_any", &wait_for_any)
-        .def("wait_for_jobs", [](Call& self, const std::vector<Id>& ids) {
-            return to_python(waiting([&] { return self.workflow().wait_for_jobs(ids); }));
-        })
-        .def("wait_for_job_group", [](Call& self, Text name) {
-            return to_python(waiting([&] { return self.workflow().wait_for_job_group(name); }));
-        })
-        .def("parents", [](Call& self) {
-            return to_python(waiting([&] { return self.workflow().parents(); }));
-        });
+        .def("set_suspended", &Worker::set_suspended)
+        .def_prop_ro("is_stopping", &Worker::is_stopping)
+        .def_prop_ro("grace", [](Worker& self) { return Microseconds(self.grace).count(); });
 }
 // clang-format on
 
@@ -895,7 +667,6 @@ NB_MODULE(_native, module) {
     nb::object factory = nb::module_::import_("rowq._errors").attr("from_native");
     nb::register_exception_translator(&raise_in_python, factory.release().ptr());
     module.attr("version") = std::string(rowq::version());
-    module.attr("hook_kind") = hook_kind;
     module.def("soft_heap_limit", &sqlite3_soft_heap_limit64);
     module.def("isolate_sqlite_locks", &rowq::native::isolate_sqlite_locks);
     module.def("sqlite_file", [](Text url) { return rowq::database_info(url).file; });
@@ -905,6 +676,4 @@ NB_MODULE(_native, module) {
     define_options(module);
     define_engine(module);
     define_worker(module);
-    define_job(module);
-    define_call(module);
 }

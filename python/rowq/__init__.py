@@ -34,7 +34,7 @@ from ._errors import (
 )
 from ._history import History, HistorySettings, RunFilter, RunRecord, RunStats
 from ._hooks import JobEvent
-from ._job_list import JobFilter, Jobs
+from ._job_list import JobFilter, JobPage, Jobs
 from ._jobs import Job, JobGroup, JobGroupStatus, JobInfo, JobResult
 from ._pushes import NewJob, Push, PushOptions
 from ._steps import StepResult, Steps
@@ -66,6 +66,7 @@ __all__ = [
     "JobGroupStatus",
     "JobInfo",
     "JobLogFilter",
+    "JobPage",
     "JobResult",
     "Jobs",
     "NewJob",

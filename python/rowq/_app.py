@@ -8,7 +8,6 @@ import os
 import sys
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
-from dataclasses import dataclass
 from pathlib import Path
 from typing import (
     Any,
@@ -23,7 +22,7 @@ from typing import (
 from . import _native
 from ._codec import Codec
 from ._connector import Client, Connector, Write
-from ._delivery import Delivery, obey_interruption
+from ._delivery import Delivery
 from ._errors import ConfigError
 from ._history import History
 from ._hooks import DeclaredHook, Hook
@@ -32,14 +31,13 @@ from ._jobs import Job, JobGroup, id_of
 from ._option_types import ConnectionOptions, KindOptions, QueueOptions
 from ._options import declared, reject_unknown
 from ._pushes import NewJob, Publisher, PushMiddleware, fields_of, prepared
-from ._tasks import Task
+from ._tasks import Exceptions, Handler, Task
 from ._values import Duration, Id, checked_name, encode, microseconds
 
 P = ParamSpec("P")
 R = TypeVar("R")
 RunMiddleware: TypeAlias = Callable[[Delivery], AbstractContextManager[object]]
 CoroutineMiddleware: TypeAlias = Callable[[Delivery], AbstractAsyncContextManager[object]]
-Exceptions: TypeAlias = type[BaseException] | tuple[type[BaseException], ...]
 
 _OUTCOMES_OF_HOOKS = {
     "on_success": "succeeded",
@@ -61,16 +59,6 @@ class TaskOptions(KindOptions, total=False):
     on_retry: Hook
     on_failure: Hook
     on_death: Hook
-
-
-@dataclass(frozen=True, slots=True)
-class Handler:
-    """What a worker needs to know about a kind."""
-
-    task: Task[..., Any]
-    is_async: bool
-    retry_on: Exceptions
-    policy: dict[str, Any]
 
 
 class App:
@@ -122,7 +110,7 @@ class App:
         elif table or order or config or options or allow_replication or not create_tables:
             raise ConfigError("pass the table and the options of connections to the Connector")
         self._client = Client(db)
-        self._publisher = Publisher(self._client, [obey_interruption])
+        self._publisher = Publisher(self._client)
         self._codec = codec or Codec()
         self._handlers: dict[str, Handler] = {}
         self._schedules: dict[str, dict[str, Any]] = {}
@@ -195,11 +183,13 @@ class App:
 
         - `priority`: a queue gets a worker only while those with lower values have no due job.
         - `weight`: its share of the jobs among queues of equal priority, from 1 to 1,000,000.
-        - the [options of subscriptions and kinds](options.md#subscriptions), such as
+        - the [options of subscriptions](options.md#subscriptions), such as
           `order`, `fair` and `keep_dead`. `workers` gives the queue workers of its own.
 
         A further call for the queue adds to its options. Raises `ConfigError`.
         """
+        if misplaced := options.keys() & KindOptions.__annotations__:
+            raise ConfigError(f"{min(misplaced)} is an option of a task: pass it to @app.task")
         reject_unknown("a queue", options, QueueOptions)
         if not (isinstance(priority, int) and isinstance(weight, int) and 1 <= weight <= 10**6):
             raise ConfigError("priority must be a whole number, and weight from 1 to 1,000,000")
@@ -208,10 +198,6 @@ class App:
         own["options"] |= values
         if (priority, weight) != (0, 1):
             own.update(priority=priority, weight=weight)
-
-    def has_queue_option(self, queue: str, option: str) -> bool:
-        """Whether `App.queue` has set this option, so that a framework's default must give way."""
-        return option in self._queue_options.get(queue, {}).get("options", ())
 
     def limit(
         self,
@@ -364,9 +350,9 @@ class App:
         return hook
 
     def on_worker_stop(self, hook: Callable[[], R]) -> Callable[[], R]:
-        """Likewise after its last job, unless it ends under a running task. Exceptions are logged.
+        """Likewise after its last job, unless it is killed. Exceptions are logged.
 
-        The hooks run in reverse order, on another thread. A supervisor gives them 15 s.
+        The hooks run in reverse order. A supervisor gives them 15 s.
         """
         self._stop_hooks.append(hook)
         return hook

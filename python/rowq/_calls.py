@@ -10,9 +10,8 @@ import threading
 from collections.abc import AsyncIterator, Callable, Iterator
 from typing import Any, TypeVar
 
-from . import _native
 from ._errors import ConfigError, Interrupted, interruption_for
-from ._interrupts import cause_for_task
+from ._protocol import Job
 from ._waiting import in_thread
 
 R = TypeVar("R")
@@ -28,40 +27,44 @@ _CANCELLED = "a step or a wait was cancelled: put a time limit inside the step, 
 class Calls:
     """The calls of one run of a task. Thread safe."""
 
-    def __init__(self, job: _native.Job) -> None:
+    def __init__(self, job: Job) -> None:
         self.job = job
         self._open = threading.Lock()
         self._task: asyncio.Task[Any] | None = None  # that has the open call
         self._is_closed = False
 
     @contextlib.contextmanager
-    def call(self) -> Iterator[_native.Call]:
-        """Surrounds one step or wait."""
+    def call(self) -> Iterator[Job]:
+        """Surrounds one step or wait. Only a step's own function can be interrupted within it."""
+        job = self.job
         if self._is_closed:
             raise ConfigError("the job has ended, so it can have no more steps")
-        call = _native.Call(self.job)
-        if not self._open.acquire(blocking=False):
-            call.kill_job(_OVERLAP)
-        try:
-            yield call
-        except Interrupted as error:
-            call.halt()
-            cause = cause_for_task(self.job) or "lost"
-            raise interruption_for(cause).with_traceback(error.__traceback__) from None
-        finally:
-            call.drop_steps()
-            self._task = None
-            self._open.release()
+        with job.interruptible(False):
+            if not self._open.acquire(blocking=False):
+                job.kill(_OVERLAP)
+            try:
+                yield job
+            except Interrupted as error:
+                job.call("halt")
+                job.call("abandon_step")
+                cause = job.interruption or "lost"
+                raise interruption_for(cause).with_traceback(error.__traceback__) from None
+            except BaseException:
+                job.call("abandon_step")
+                raise
+            finally:
+                self._task = None
+                self._open.release()
 
     @contextlib.asynccontextmanager
-    async def acall(self) -> AsyncIterator[_native.Call]:
+    async def acall(self) -> AsyncIterator[Job]:
         """Like `call`, for coroutines. A cancellation ends the run, as no replay has it."""
-        with self.call() as call:
+        with self.call() as job:
             self._task = asyncio.current_task()
             try:
-                yield call
+                yield job
             except asyncio.CancelledError:
-                call.halt(None if self.job.interruption else _CANCELLED)
+                job.call("halt", error=None if job.interruption else _CANCELLED)
                 raise
 
     def close(self) -> None:
@@ -74,8 +77,8 @@ class Calls:
         """Like `close`, for coroutines."""
         self._is_closed = True
         while self._open.locked():
-            if (task := self._task) and must_cancel(self.job) and not task.cancelling():
-                self.job.note_forced(self.job.interruption)
+            if (task := self._task) and self.job.must_stop and not task.cancelling():
+                self.job.forced_by = self.job.interruption
                 task.get_loop().call_soon_threadsafe(task.cancel)
             await asyncio.sleep(0.005)
 
@@ -91,7 +94,3 @@ async def off_loop(work: Callable[[], R]) -> R:
                 await asyncio.wait([future])
         future.exception()  # or else asyncio would log it
         raise
-
-
-def must_cancel(job: _native.Job) -> bool:
-    return job.interruption not in ("", "stopping")

@@ -1,48 +1,44 @@
 """The commands `rowq` and `rowq-worker`."""
 
 import argparse
-import contextlib
 import dataclasses
 import importlib
 import os
 import re
 import signal
 import sys
+import threading
 from collections.abc import Callable, Mapping, Sequence
-from pathlib import Path
 from typing import Any, NoReturn
 
 from . import _native
 from ._app import App
 from ._errors import ConfigError, Error
+from ._launcher import Launcher, become_cli, inherited_options
 from ._log_formats import configure_default_log
 from ._native import OptionType
 from ._options import OPTIONS, Option
-from ._relaunch import Launcher, inherited_options
-from ._reload import run_with_reload, stop_with_reloader
-from ._supervisor import Status, Supervisor
-from ._worker import WorkerOptions, plan_for
-from ._worker_process import WorkerProcess
+from ._plan import Plan
+from ._reload import run_as_child
+from ._worker import Worker, WorkerOptions, prepare_worker
+from ._worker_process import STOP_SIGNALS, serve
 
-_FLAGS = [
-    *(one.name for one in dataclasses.fields(WorkerOptions)),
-    *(name for name, one in OPTIONS.items() if one.is_for_service),
-    *("processes", "max_jobs", "max_memory", "reload"),
-]
+_WORKER_FLAGS = [one.name for one in dataclasses.fields(WorkerOptions)]
+_SUPERVISOR_FLAGS = ["max_jobs", "max_memory", "kill_after", "listen", "backlog_refresh"]
+_FLAGS = [*_WORKER_FLAGS, *_SUPERVISOR_FLAGS]
+_FLAGS += ["log_format", "threads", "coroutines", "in_process", "reload"]
 
 
 def cli() -> NoReturn:
     """Becomes the bundled CLI."""
-    for ignored in (signal.SIGPIPE, signal.SIGXFSZ):
-        signal.signal(ignored, signal.SIG_DFL)
-    os.execv(Path(_native.__file__).with_name("bin") / "rowq", ["rowq", *sys.argv[1:]])
+    become_cli(sys.argv[1:], dict(os.environ))
 
 
 def worker() -> NoReturn:
     parser = argparse.ArgumentParser(
         prog="rowq-worker",
         description="Run the tasks of a rowq.App, until stopped.",
-        epilog="Example: rowq-worker shop.tasks:app --processes 4 --max-memory 500M",
+        epilog="Example: rowq-worker shop.tasks:app --workers 4 --max-memory 500MB",
     )
     parser.add_argument("app", help="MODULE or MODULE:NAME of the app. Default name: app")
     add_worker_arguments(parser)
@@ -51,26 +47,33 @@ def worker() -> NoReturn:
     sys.exit(run_worker_command(lambda: load_app(options["app"]), options))
 
 
-def _quantity(text: str, units: dict[str, float], example: str) -> float:
-    match = re.fullmatch(r"(\d+(?:\.\d+)?)([a-z]*?)(?:i?b)?", text.lower())
+def _duration(text: str) -> float:
+    units = {"ms": 0.001, "": 1, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
+    match = re.fullmatch(r"(\d+(?:\.\d+)?)([a-z]*)", text)
     if not match or match[2] not in units:
-        raise argparse.ArgumentTypeError(f"expected a value such as {example}")
+        raise argparse.ArgumentTypeError("expected a value such as 500ms, 30s or 5m")
     return float(match[1]) * units[match[2]]
 
 
-def _duration(text: str) -> float:
-    units = {"ms": 0.001, "": 1, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
-    return _quantity(text, units, "500ms, 30s or 5m")
-
-
-def _size(text: str) -> int:
-    return int(_quantity(text, {"m": 2**20, "g": 2**30}, "500M or 2G"))
+def _size(text: str) -> str:
+    try:
+        _native.parse_size(text)
+    except ConfigError as error:
+        raise argparse.ArgumentTypeError(error) from None
+    return text
 
 
 def _count(text: str) -> int:
-    if not text.isdecimal():
-        raise argparse.ArgumentTypeError("expected a whole number")
+    if not text.isdecimal() or int(text) < 1:
+        raise argparse.ArgumentTypeError("expected a whole number of at least 1")
     return int(text)
+
+
+def _refuse_processes(_: str) -> NoReturn:
+    raise argparse.ArgumentTypeError(
+        "--workers is now the number of jobs that run at once, and each has a process. Add "
+        "--threads to let them share processes, or use --in-process for a debugger"
+    )
 
 
 def _syntax(option: Option) -> dict[str, Any]:
@@ -103,7 +106,6 @@ def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
         parser.add_argument(flag, type=parse, metavar=value, help=text, **more)
 
     parser.set_defaults(**dataclasses.asdict(WorkerOptions()) | {"queues": []})
-    seconds = ". Default: %(default)ss"
     add(
         "--queue",
         str,
@@ -112,10 +114,26 @@ def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
         dest="queues",
         action="append",
     )
-    add("--processes", _count, "N", "Default: 1. 0 runs the tasks without a supervisor", default=1)
-    add("--max-jobs", _count, "N", "Replace a process after this many jobs", default=0)
-    add("--max-memory", _size, "SIZE", "Replace a process that uses more, such as 500M", default=0)
-    add("--stuck-after", _duration, "TIME", "Replace it this long after a task's timeout" + seconds)
+    add(
+        "--threads", _count, "N", "Let this many `def` tasks share a process. Default: 1", default=1
+    )
+    add("--coroutines", _count, "N", "Likewise for `async def` tasks. Default: all", default=0)
+    add("--max-jobs", _count, "N", "Replace a process after this many jobs")
+    add(
+        "--max-memory", _size, "SIZE", "Replace a process that uses more after a job, such as 500MB"
+    )
+    add(
+        "--kill-after",
+        _duration,
+        "TIME",
+        "Kill it this long after asking a task to stop. Default: 5s",
+    )
+    add("--processes", _refuse_processes, "N", argparse.SUPPRESS)
+    parser.add_argument(
+        "--in-process",
+        action="store_true",
+        help="Run the tasks on threads of this process, as a debugger needs. Nothing is killed",
+    )
     parser.add_argument(
         "--drain",
         action="store_true",
@@ -150,13 +168,15 @@ def load_app(path: str) -> App:
 def run_worker_command(
     load: Callable[[], App], arguments: Mapping[str, Any], *, command: Sequence[str] | None = None
 ) -> int:
-    """Does what `rowq-worker` does, for a command of your own, and returns the exit status.
+    """Does what `rowq-worker` does, for a command of your own.
 
     - `load`: imports the tasks and returns their app.
     - `arguments`: the parsed flags of `add_worker_arguments`, as from `vars(parser.parse_args())`.
     - `command`: the arguments for `python` that start a worker process. They must lead to this call
       again, which there exits instead of returning. Default: those of the running program.
 
+    Without `command`, the supervisor replaces the running program, so the call returns only after
+    an error, or with `--in-process` or `--reload`. It returns the exit status.
     Call it on the main thread. It handles SIGINT and SIGTERM, and prints rowq's errors.
     """
     inherited = inherited_options()
@@ -171,32 +191,39 @@ def run_worker_command(
 
 
 def _run(load: Callable[[], App], options: dict[str, Any], command: Sequence[str] | None) -> int:
-    launcher, slot = Launcher(command, options), options.get("slot")
-    if options["reload"] and slot is None:
-        if "channel" not in options:
-            return run_with_reload(launcher.start_reloaded)
-        stop_with_reloader(options["channel"])
-    app = load()  # a supervisor also logs as the app has configured it
-    plan = plan_for(app, options)
-    configure_default_log(plan.logs_json)
-    if slot is None and options["processes"] > 0:
-        supervisor = Supervisor(
-            launcher.start_supervised, options["processes"], plan.workers, plan.grace / 1e6
-        )
-        with _listening(plan.listen, supervisor.status):
-            return supervisor.run()
-    process = WorkerProcess(app, options, plan)
-    if slot is not None:
-        return process.run_supervised(options["channel"])
-    with _listening(plan.listen, process.status):
-        return process.run_standalone()
+    launcher, role = Launcher(command, options), options.get("role")
+    must_return = command is not None and not options.get("in_process")
+    if role is None and (options["reload"] or must_return):
+        return run_as_child(launcher, options["reload"])
+    app = load()
+    configure_default_log(options["log_format"] == "json")
+    if role == "worker":
+        serve(app, options["threads"])
+        return os.EX_OK
+    if options["in_process"]:
+        return _run_in_process(app, options)
+
+    def check(plan: Plan, worker: _native.Worker) -> Plan:
+        worker.check()  # so that a mistake is explained in Python's terms
+        return plan
+
+    plan, url = prepare_worker(app, options, check, threading.Event()), app.connector.url()
+    app.close()
+    launcher.become_supervisor(plan, url)
 
 
-def _listening(
-    address: str | None, status: Callable[[], Status]
-) -> contextlib.AbstractContextManager[None]:
-    if address is None:
-        return contextlib.nullcontext()
-    from ._status_server import listening  # http.server would slow down `import rowq`
+def _run_in_process(app: App, options: dict[str, Any]) -> int:
+    if given := [name for name in _SUPERVISOR_FLAGS if options[name] is not None]:
+        raise ConfigError(f"--{given[0].replace('_', '-')} needs the supervisor: omit --in-process")
+    signals: list[int] = []
 
-    return listening(address, status)
+    def note(number: int, _: object) -> None:
+        signals.append(number)
+        signal.signal(number, signal.SIG_DFL)  # a second one ends the process at once
+
+    with Worker(app, WorkerOptions(**{name: options[name] for name in _WORKER_FLAGS})) as worker:
+        for number in STOP_SIGNALS:
+            signal.signal(number, note)
+        while not (signals or worker.wait(0.1)):
+            pass
+    return os.EX_OK

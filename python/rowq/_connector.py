@@ -19,7 +19,7 @@ from typing import TypeAlias, TypeVar, Unpack
 from urllib.parse import quote
 
 from . import _native, _sessions
-from ._errors import ConfigError, SchemaError
+from ._errors import ConfigError, SchemaError, in_terms_of_python
 from ._option_types import ConnectionOptions
 from ._options import declared, reject_unknown
 from ._waiting import in_thread
@@ -59,9 +59,9 @@ class Connector:
         if not isinstance(allow_replication, bool):
             raise ConfigError("allow_replication must be True or False")
         reject_unknown("an app", options, ConnectionOptions)
-        self._config = _native.Config(
-            os.path.abspath(config) if config else "", declared({**options, "order": order})
-        )
+        self._config_file = os.path.abspath(config) if config else ""
+        self._options = declared({**options, "order": order})
+        self._config = _native.Config(self._config_file, self._options)
         self._db = _normalized(db or self._config.url())
         self.table = self._config.table if table is None else table
         self._create_tables = create_tables
@@ -220,10 +220,18 @@ def _probe_sqlite() -> bool:
 _SHARES_SQLITE = _probe_sqlite()
 
 
+def enabled_logger() -> logging.Logger:
+    """`dictConfig` disables every logger that it does not name, and jobs would then die unseen."""
+    logger.disabled = False
+    return logger
+
+
 def forward_log(engine: _native.Engine) -> None:
     for level, message, event in engine.take_log():
         try:
-            logger.log(level, "%s", message, extra={"rowq": json.loads(event)})
+            enabled_logger().log(
+                level, "%s", in_terms_of_python(message), extra={"rowq": json.loads(event)}
+            )
         except Exception:  # a faulty filter or handler must not fail a push that has committed
             sys.excepthook(*sys.exc_info())
 

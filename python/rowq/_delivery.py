@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-import contextlib
 import functools
 import threading
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 from uuid import UUID
 
-from . import _native
+from . import _protocol
 from ._calls import Calls, off_loop
+from ._direct_call import DirectJob
 from ._errors import ConfigError, WaitTimeoutError, interruption_for
-from ._interrupts import cause_for_task, raise_if_due
 from ._jobs import (
     Job,
     JobGroup,
@@ -22,37 +21,35 @@ from ._jobs import (
     JobResult,
     id_of,
     name_of,
-    read_results,
     typed_result,
 )
-from ._pushes import NewJob, Push
-from ._steps import Exceptions, StepResult, Steps, raised_in_step
-from ._tasks import Task
-from ._values import Duration, Id, checked_name, decode, microseconds
+from ._pushes import NewJob
+from ._steps import StepResult, Steps, raised_in_step
+from ._tasks import Exceptions, Task, called_directly
+from ._values import MAX_VALUE_BYTES, Duration, Id, checked_name, decode, microseconds, to_datetime
 from ._waiting import awaitable
 
 P = ParamSpec("P")
 R = TypeVar("R")
 
 current: ContextVar[Delivery] = ContextVar("rowq.current_job")
-_async_call: ContextVar[_native.Call] = ContextVar("rowq.async_call")
+_is_in_async_call = ContextVar("rowq.is_in_async_call", default=False)
 _creating_calls = threading.Lock()
 
 
 def current_job() -> Delivery:
-    """Returns the job that the calling task runs. Raises `ConfigError` outside a worker.
+    """Returns the job that the calling task runs. Raises `ConfigError` outside a task.
 
-    It is a context variable, so pass the result to any thread that the task starts.
+    It is a context variable, so pass the result to any thread that the task starts. A task that is
+    called directly, and not from a job, gets a stand-in with the id 0.
     """
-    if (delivery := current.get(None)) is None:
-        raise ConfigError("no job is running here: push the task instead of calling it")
-    return delivery
-
-
-def obey_interruption(jobs: list[NewJob[Any]], push: Push) -> list[Job[Any]]:
-    """Middleware for a task that does nothing but push, and so is never found in its own code."""
-    raise_if_due()
-    return push(jobs)
+    if delivery := current.get(None):
+        return delivery
+    if (call := called_directly.get(None)) is None:
+        raise ConfigError("no job is running here: call current_job() only within a task")
+    task = call.task
+    call.delivery = call.delivery or Delivery(task, DirectJob(task.kind, task._native["queue"]), ())
+    return cast(Delivery, call.delivery)
 
 
 @dataclass(frozen=True)
@@ -76,10 +73,10 @@ def _awaitable_call(
 
     @functools.wraps(method)
     async def variant(self: Delivery, /, *args: P.args, **kwargs: P.kwargs) -> R:
-        async with self._own_calls().acall() as call:
+        async with self._own_calls().acall():
 
             def work() -> R:
-                _async_call.set(call)
+                _is_in_async_call.set(True)
                 return method(self, *args, **kwargs)
 
             return await off_loop(work)
@@ -98,7 +95,7 @@ class Delivery:
 
     __slots__ = ("__weakref__", "_calls", "_job", "_raised_for", "_retry_on", "_task")
 
-    def __init__(self, task: Task[..., Any], job: _native.Job, retry_on: Exceptions) -> None:
+    def __init__(self, task: Task[..., Any], job: _protocol.Job, retry_on: Exceptions) -> None:
         self._task = task
         self._job = job
         self._retry_on = retry_on
@@ -144,29 +141,31 @@ class Delivery:
     @property
     def stop_requested(self) -> bool:
         """True after a timeout, a cancellation or a lost claim, and while the worker stops."""
-        return bool(cause_for_task(self._job))
+        return bool(self._job.interruption)
 
     def raise_if_stop_requested(self) -> None:
         """Raises `Interrupted` if `stop_requested`. Only a timeout then uses an attempt.
 
         Once it has raised, the run cannot succeed, even if the task catches the exception.
         """
-        if cause := cause_for_task(self._job):
+        if cause := self._job.interruption:
             self._raised_for = cause
+            self._job.note_raised()
             raised_in_step.get([]).append(cause)
             raise interruption_for(cause)
 
     def set_progress(self, fraction: float, message: str = "") -> None:
         """Reports progress from 0 to 1 with the next heartbeat. Sends nothing itself."""
-        self._job.set_progress(fraction, message)
+        fraction = min(max(0.0, float(fraction)), 1.0)
+        self._job.notify("progress", fraction=fraction, message=str(message)[:200])
 
     def log(self, text: str) -> None:
         """Adds a line to this run's log in the history. Bypasses `logging`, and prints nothing."""
-        self._job.log(text.encode(errors="replace").decode())
+        self._job.notify("log", text=str(text)[-MAX_VALUE_BYTES:])
 
     def parents(self) -> list[JobResult[Any]]:
         """Returns the results of the jobs in `after`, then of the members of `after_job_group`."""
-        return read_results(_native.Call(self._job).parents())
+        return [*map(_read_result, self._job.call("parents")["results"])]
 
     def step(self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
         """Calls `function` and stores its value, or returns the value of an earlier run.
@@ -187,7 +186,7 @@ class Delivery:
         """Runs up to 1,000 steps on threads, and returns how each has ended, in their order.
 
         Each is stored and retried by itself. A replay must pass the same names. A timeout or a
-        cancel raises nothing on those threads, so let a long step check `stop_requested`.
+        cancel raises nothing during this call, so let a long step check `stop_requested`.
         """
         return self.using().parallel(name, steps)
 
@@ -226,11 +225,15 @@ class Delivery:
         - `connection`: rowq [runs the step in a transaction](../guides/steps.md#write-exactly-once)
           on it, which also stores the value. It must be to the app's database. Only for `step`.
         """
-        options = {"key": _key(key), "max_attempts": max_attempts, "concurrency": concurrency}
+        options: dict[str, object] = {
+            "key": _key(key),
+            "max_attempts": max_attempts,
+            "concurrency": concurrency,
+        }
         if backoff is not None:
             if not isinstance(backoff, (tuple, list)) or len(backoff) != 2:
                 raise ConfigError("backoff must be the first and the longest delay: (1, 3600)")
-            first, longest = (microseconds(delay, "backoff") for delay in backoff)
+            first, longest = (microseconds(delay, "backoff") / 1e3 for delay in backoff)
             options |= {"backoff": first, "max_backoff": longest}
         if retry_on is None:
             retry_on = self._retry_on if max_attempts is None else Exception
@@ -241,38 +244,30 @@ class Delivery:
 
         Returns False if the job has already gone past this place without it.
         """
-        with self._call() as call:
-            return call.added(checked_name(name), _key(key))
+        return bool(self._call("added", name=checked_name(name), key=_key(key))["applies"])
 
     def removed(self, name: str, key: str | int | UUID | None = None) -> bool:
         """Declares a step or a wait that a deploy has removed, in its former place.
 
         A replay passes over its entry. Returns whether the job had finished it with success.
         """
-        with self._call() as call:
-            return call.removed(checked_name(name), _key(key))
+        return bool(self._call("removed", name=checked_name(name), key=_key(key))["was_done"])
 
     def sleep(self, name: str, duration: Duration) -> None:
         """Waits until `duration` has passed since the job first got here."""
-        with self._call() as call:
-            call.sleep(checked_name(name), microseconds(duration, "duration"))
+        milliseconds = microseconds(duration, "duration") // 1_000
+        self._call("sleep", name=checked_name(name), duration=milliseconds)
 
     def wait_for_event(self, name: str, timeout: Duration | None = None) -> Any:
         """Waits for `App.send_event`, and returns its value. Raises `WaitTimeoutError`.
 
         The job dies if it has received this event before. Use a signal in a loop.
         """
-        with self._call() as call:
-            if (value := call.wait_for_event(checked_name(name), _limit(timeout))) is None:
-                raise WaitTimeoutError(f'the event "{name}" was not sent in time')
-        return decode(value)
+        return self._wait_for("event", name, timeout)
 
     def wait_for_signal(self, name: str, timeout: Duration | None = None) -> Any:
         """Consumes the next `Job.signal`, and returns its value. Raises `WaitTimeoutError`."""
-        with self._call() as call:
-            if (value := call.wait_for_signal(checked_name(name), _limit(timeout))) is None:
-                raise WaitTimeoutError(f'the signal "{name}" was not sent in time')
-        return decode(value)
+        return self._wait_for("signal", name, timeout)
 
     def wait_for_any(
         self,
@@ -290,31 +285,31 @@ class Delivery:
         if any(isinstance(one, str) for one in (events, signals, jobs)):
             raise ConfigError("events, signals and jobs must be lists, not strings")
         handles = {str(id_of(one)): one for one in jobs}
-        targets = (
-            [*map(checked_name, events)],
-            [*map(checked_name, signals)],
-            [*map(id_of, handles.values())],
+        first = self._call(
+            "wait_for_any",
+            name=checked_name(name),
+            events=[*map(checked_name, events)],
+            signals=[*map(checked_name, signals)],
+            jobs=[*handles],
+            timeout=_limit(timeout),
         )
-        with self._call() as call:
-            if (first := call.wait_for_any(checked_name(name), *targets, _limit(timeout))) is None:
-                raise WaitTimeoutError(f'nothing has ended the wait "{name}" in time')
-        type, target, value, job = first
-        result = typed_result(handles.get(target, target), read_results([job])[0]) if job else None
-        sent = result.value if result else decode(value)
-        return Winner(("event", "signal", "job")[type], target, sent, result)
+        if first["timed_out"]:
+            raise WaitTimeoutError(f'nothing has ended the wait "{name}" in time')
+        target, job = first["name"], first.get("result")
+        result = typed_result(handles[target], _read_result(job)) if job else None
+        sent = result.value if result else decode(_protocol.bytes_in(first, "value"))
+        return Winner(first["winner"], target, sent, result)
 
     def wait_for_jobs(self, jobs: Iterable[Job[R] | Id]) -> list[JobResult[R]]:
         """Waits until up to 1,000 jobs have ended in any way, and returns their results."""
         jobs = list(jobs)
-        ids = [id_of(job) for job in jobs]
-        with self._call() as call:
-            results = read_results(call.wait_for_jobs(ids))
-        return list(map(typed_result, jobs, results))
+        results = self._call("wait_for_jobs", jobs=[str(id_of(job)) for job in jobs])["results"]
+        return list(map(typed_result, jobs, map(_read_result, results)))
 
     def wait_for_job_group(self, group: JobGroup | str) -> JobGroupStatus:
         """Waits until a job group is complete."""
-        with self._call() as call:
-            return JobGroupStatus(*call.wait_for_job_group(name_of(group)))
+        ended = self._call("wait_for_job_group", name=name_of(group))
+        return JobGroupStatus(True, ended["cancelled"], 0, ended["done"], ended["failed"])
 
     aparents = awaitable(parents)
     aadded = _awaitable_call(added)
@@ -336,10 +331,23 @@ class Delivery:
             self._calls = self._calls or Calls(self._job)
             return self._calls
 
-    def _call(self) -> contextlib.AbstractContextManager[_native.Call]:
-        if call := _async_call.get(None):
-            return contextlib.nullcontext(call)
-        return self._own_calls().call()
+    def _call(self, type: str, **members: object) -> _protocol.Message:
+        if _is_in_async_call.get():
+            return self._job.call(type, **members)
+        with self._own_calls().call() as job:
+            return job.call(type, **members)
+
+    def _wait_for(self, what: str, name: str, timeout: Duration | None) -> Any:
+        reply = self._call(f"wait_for_{what}", name=checked_name(name), timeout=_limit(timeout))
+        if reply["timed_out"]:
+            raise WaitTimeoutError(f'the {what} "{name}" was not sent in time')
+        return decode(_protocol.bytes_in(reply, "value"))
+
+
+def _read_result(one: _protocol.Message) -> JobResult[Any]:
+    value = decode(_protocol.bytes_in(one, "value"))
+    ended_at = to_datetime(round(one["ended_at"] * 1e3) if "ended_at" in one else None)
+    return JobResult(_protocol.id_in(one), one["state"], value, one["error"], ended_at)
 
 
 def _key(key: object) -> str:
@@ -349,5 +357,5 @@ def _key(key: object) -> str:
     return "" if key is None else checked_name(str(key))
 
 
-def _limit(timeout: Duration | None) -> int:
-    return -1 if timeout is None else microseconds(timeout, "timeout")
+def _limit(timeout: Duration | None) -> int | None:
+    return None if timeout is None else microseconds(timeout, "timeout") // 1_000

@@ -1,5 +1,6 @@
 """The exceptions that rowq raises, and those with which a task chooses its outcome."""
 
+import re
 from datetime import timedelta
 from typing import Any
 
@@ -102,7 +103,7 @@ class Interrupted(BaseException):
 
 
 class TimedOut(Interrupted):
-    """Is raised once in a `def` that exceeds its timeout."""
+    """Is raised once in a `def` that exceeds its timeout, if it has its process to itself."""
 
 
 def interruption_for(cause: str) -> Interrupted:
@@ -127,8 +128,26 @@ _BY_CODE: dict[str, type[BaseException]] = {
 }
 
 
+# The engine's errors give advice for C++ and for the CLI.
+_ADVICE = {
+    "call rowq::migrate()": "call app.connector.migrate()",
+    "(--partition-key)": "with using(partition_key=...)",
+    "(PushOptions::columns, --column)": "as its default",
+    "set Subscription::dead_letter()": "pass dead_letter to app.queue()",
+    "create a new Broker": "create a new App",
+    ', or in a script to "rowq step --each"': "",
+    " or use the database clock (BrokerOptions::clock)": "",
+}
+
+
+def in_terms_of_python(message: str) -> str:
+    for general, own in _ADVICE.items():
+        message = message.replace(general, own)
+    return re.sub(r"^the worker's options:\d+:\d+: ", "", message)
+
+
 def from_native(code: str, message: str, outcome_unknown: bool) -> BaseException:
-    error = _BY_CODE.get(code, DatabaseError)(message)
+    error = _BY_CODE.get(code, DatabaseError)(in_terms_of_python(message))
     if isinstance(error, Error):
         error.outcome_unknown = outcome_unknown
     return error

@@ -1,25 +1,23 @@
 """Calls the application's hooks once the outcome of a job has committed.
 
-A task's thread cannot know that outcome: the claim may be lost, or the result too large. And a job
-that has crashed too often reaches no task at all. So hooks follow the engine's events. A death hook
-must not be lost, so it is a job, which the engine pushes.
+A task's thread cannot know that outcome: the claim may be lost, or the result too large. So hooks
+follow rowq's notices. A death hook must not be lost, so it is a job, which the engine pushes.
 """
 
 import contextlib
-import inspect
-import json
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
-from . import _native
 from ._codec import Codec
-from ._connector import Client, logger
+from ._connector import Client, enabled_logger
 from ._delivery import current
-from ._errors import ArgumentError, Error
+from ._protocol import Job, Message, bytes_in, id_in
 from ._signature import TaskSignature
-from ._tasks import Task
+from ._tasks import Handler, Task
 from ._values import Id
+
+_OUTCOMES = {"ack": "succeeded", "retry": "failed", "retry_after": "failed", "dead_letter": "dead"}
 
 
 @dataclass(frozen=True)
@@ -28,8 +26,8 @@ class JobEvent:
 
     - `outcome`: "succeeded", "failed" if the job will be retried, "dead" or "expired".
     - `arguments`: by name. Empty if they cannot be decoded, or the job's row is gone.
-    - `value`, `exception`: what the task has returned or raised, if it did so in this process.
-      A timeout is a `TimeoutError`. A death hook gets neither.
+    - `value`, `exception`: what the task has returned or raised, if its process is still there.
+      A timeout is always a `TimeoutError`. A death hook gets neither.
     - `error`: describes any failure, also a crash.
     """
 
@@ -54,56 +52,66 @@ class DeclaredHook:
     kind: str | None  # None: all
 
 
+def death_hook_kind(kind: str) -> str:
+    return f"rowq.on_death:{kind}"
+
+
 class HookRunner:
-    """The hooks of one worker. `wait_for` runs a coroutine on its event loop."""
+    """The hooks of one worker. `call` calls a `def` or an `async def`, and waits for it."""
 
     def __init__(
         self,
         client: Client,
         hooks: list[DeclaredHook],
-        tasks: Mapping[str, Task[..., Any]],
-        wait_for: Callable[[Awaitable[object]], object],
+        handlers: dict[str, Handler],
+        call: Callable[[Hook, JobEvent], None],
     ) -> None:
         self._client = client
         self._hooks = list(hooks)
-        self._tasks = tasks
-        self._wait_for = wait_for
-        self._endings: dict[tuple[Id, int], tuple[object, BaseException | None]] = {}
-        self.watched = {  # the outcomes that have hooks, by kind
-            kind: outcomes
-            for kind, task in tasks.items()
-            if (outcomes := [one.outcome for one in self._hooks_of(task) if one.outcome])
-        }
+        self._call_function = call
+        self._tasks = {kind: one.task for kind, one in handlers.items()}
+        self.handlers = dict(handlers)  # with those that call the death hooks
+        for kind, task in self._tasks.items():
+            if self._hooks_of(task, None):
+                own = self._task_for_death(kind, task)
+                self.handlers[own.kind] = Handler(own, False, BaseException, {})
 
-    def tasks_for_deaths(self) -> dict[str, Task[..., Any]]:
-        """Returns the task that calls the death hooks, for each kind that has any."""
-        return {
-            kind: self._task_for_death(kind, task)
+    def notified_kinds(self) -> list[str]:
+        return [
+            kind
             for kind, task in self._tasks.items()
-            if any(one.outcome is None for one in self._hooks_of(task))
-        }
+            if any(self._hooks_of(task, outcome) for outcome in _OUTCOMES.values())
+        ]
 
-    def remember(self, job: _native.Job, value: object, error: BaseException | None) -> None:
-        """Call it before settling. The job's notice follows, whatever becomes of the settlement."""
-        outcomes = self.watched.get(job.task)
-        if outcomes and (error or "succeeded" in outcomes) and job.interruption != "lost":
-            self._endings[job.id, job.attempt] = value, error
-
-    def serve(self, worker: _native.Worker, call: Callable[[Callable[[], None]], None]) -> None:
-        while text := worker.next_notice():
+    def deliver(self, notice: Message, last_job: Job | None) -> None:
+        """A notice has a payload if its job has run in a process that is gone."""
+        value, exception, payload = None, None, bytes_in(notice, "payload")
+        if payload is None and last_job:
+            (value, exception), payload = last_job.ending, last_job.payload
+            last_job.ending = None, None  # a traceback may hold on to much
+        outcome, task = _OUTCOMES.get(notice["outcome"], ""), self._tasks.get(notice["handler"])
+        if outcome == "succeeded":
+            exception = None
+        elif notice["timed_out"] and not exception:
+            exception = TimeoutError("the task has exceeded its timeout")
+        if task is None:
+            return
+        for hook in self._hooks_of(task, outcome):
             try:
-                call(lambda: self._deliver(json.loads(text)))
-            except BaseException:
-                logger.exception("the hooks of a job could not be called")
+                with self._client.connector.around_hook():  # a codec may use a connection
+                    arguments = _arguments_if_valid(task, payload or b"")
+                job = id_in(notice), task.kind, notice["queue"], notice["attempt"]
+                self._call(
+                    hook, JobEvent(*job, outcome, arguments, value, exception, notice["error"])
+                )
+            except Exception:
+                enabled_logger().exception(
+                    "a hook for job %s (%s) has raised", notice["id"], task.kind
+                )
 
-    def take_over(self, **notice: Any) -> None:
-        """The task for a notice whose own process had to end."""
-        if notice["kind"] and notice["kind"] not in self._tasks:
-            raise ArgumentError(f"this worker does not have the hooks of {notice['kind']}")
-        self._deliver(notice)
-
-    def _hooks_of(self, task: Task[..., Any]) -> list[DeclaredHook]:
-        return [one for one in self._hooks if one.kind in (None, task.kind)]
+    def _hooks_of(self, task: Task[..., Any], outcome: str | None) -> list[Hook]:
+        own = (one for one in self._hooks if one.kind in (None, task.kind))
+        return [one.function for one in own if one.outcome == outcome]
 
     def _task_for_death(self, kind: str, dead: Task[..., Any]) -> Task[..., Any]:
         def call_hooks(payload: bytes) -> None:
@@ -119,38 +127,16 @@ class HookRunner:
                 exception=None,
                 error=death["error"],
             )
-            for hook in self._hooks_of(dead):
-                if hook.outcome is None:
-                    self._call(hook, event)
+            for hook in self._hooks_of(dead, None):
+                self._call(hook, event)
 
-        task = Task(dead._publisher, call_hooks, f"rowq.on_death:{kind}", Codec())
+        task = Task(dead._publisher, call_hooks, death_hook_kind(kind), Codec())
         task._signature = _RawPayload(task.kind, call_hooks, Codec())
         return task
 
-    def _call(self, hook: DeclaredHook, event: JobEvent) -> None:
+    def _call(self, hook: Hook, event: JobEvent) -> None:
         with self._client.connector.around_hook():
-            if inspect.isawaitable(pending := hook.function(event)):
-                self._wait_for(pending)
-
-    def _deliver(self, notice: dict[str, Any]) -> None:
-        value, exception = self._endings.pop((notice["id"], notice["attempt"]), (None, None))
-        payload = notice.pop("payload").encode()
-        if not payload and notice["outcome"] == "dead":  # it has not started here
-            with contextlib.suppress(Error):
-                if row := self._client.engine().show(notice["id"]):
-                    payload = row[6]
-        if (task := self._tasks.get(notice["kind"])) is None:
-            return
-        for hook in self._hooks_of(task):
-            if notice["outcome"] != hook.outcome:
-                continue
-            try:
-                with self._client.connector.around_hook():  # a codec may use a connection
-                    arguments = _arguments_if_valid(task, payload)
-                event = JobEvent(**notice, arguments=arguments, value=value, exception=exception)
-                self._call(hook, event)
-            except Exception:
-                logger.exception("a hook for job %s (%s) has raised", notice["id"], task.kind)
+            self._call_function(hook, event)
 
 
 class _RawPayload(TaskSignature):

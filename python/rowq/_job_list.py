@@ -1,6 +1,5 @@
 """Lists the jobs in the table, and changes many at once."""
 
-import builtins
 from collections.abc import Iterable
 from typing import Any, TypedDict, Unpack
 
@@ -31,6 +30,12 @@ class JobFilter(TypedDict, total=False):
     search: str
 
 
+class JobPage(list[JobInfo]):
+    """A list from `Jobs.list`. Its `next_cursor` is None if no job follows."""
+
+    next_cursor: str | None = None
+
+
 class Jobs:
     """The jobs that have a row, such as queued and dead ones; see `App.jobs`. Thread safe.
 
@@ -43,16 +48,27 @@ class Jobs:
         self._tasks = tasks
         self._client = client
 
-    def list(self, *, limit: int = 100, **filters: Unpack[JobFilter]) -> builtins.list[JobInfo]:
-        """Returns up to `limit` jobs, in the order of `rowq ls`."""
+    def list(
+        self, *, limit: int = 100, cursor: str | None = None, **filters: Unpack[JobFilter]
+    ) -> JobPage:
+        """Returns up to `limit` jobs, in the order of `rowq ls`.
+
+        For the next page, pass the result's `next_cursor` as `cursor`, with the same filters.
+        """
         if not isinstance(limit, int) or limit < 1:
             raise ConfigError(f"limit must be a whole number of at least 1, not {limit!r}")
-        found = list[JobInfo]()
-        for query in self._queries(filters):
-            while query.get("cursor") != "" and len(found) < limit:
-                query["limit"] = min(limit - len(found), _MAX_PAGE)
-                rows, query["cursor"] = self._client.engine().list_jobs(query)
-                found += map(read_info, rows)
+        queries, found = [*self._queries(filters)], JobPage()
+        # A task with aliases has one query for each name.
+        number, colon, place = str(cursor or "0:").partition(":")
+        if not (colon and number.isdecimal()):
+            raise ConfigError("cursor must be the next_cursor of an earlier page")
+        index = int(number)
+        while index < len(queries) and len(found) < limit:
+            page = {"limit": min(limit - len(found), _MAX_PAGE), "cursor": place}
+            rows, place = self._client.engine().list_jobs(queries[index] | page)
+            found += map(read_info, rows)
+            index += not place
+        found.next_cursor = f"{index}:{place}" if index < len(queries) else None
         return found
 
     def cancel(self, *, dry_run: bool = False, **filters: Unpack[JobFilter]) -> int:

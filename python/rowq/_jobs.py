@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar, cast
 from ._connector import Client
 from ._errors import ConfigError, ConnectError, JobFailedError
 from ._history import History, RunRecord
-from ._interrupts import interruptibly
 from ._signature import TaskSignature
 from ._values import Duration, Id, checked_name, decode, encode, to_datetime
 from ._waiting import awaitable, in_thread, pauses
@@ -102,7 +101,7 @@ class Job(Generic[R]):
         """
         waits, status = pauses(timeout, f"job {self.id}"), self.status()
         while status.state == "pending":
-            interruptibly(time.sleep, next(waits))
+            time.sleep(next(waits))
             status = self._refreshed(status)
         return status.get()
 
@@ -250,7 +249,7 @@ class JobGroup:
         """
         waits = pauses(timeout, f'the job group "{self.name}"')
         while not self.status().complete:
-            interruptibly(time.sleep, next(waits))
+            time.sleep(next(waits))
         return read_results(self._client.engine().job_group_results(self.name))
 
     async def aresults(self, timeout: Duration | None = None) -> list[JobResult[Any]]:

@@ -21,10 +21,6 @@ class KindOptions(TypedDict, total=False):
 
 
 class QueueOptions(TypedDict, total=False):
-    max_attempts: int | Literal["unlimited"] | None
-    backoff: tuple[Duration, Duration] | None
-    timeout: Duration | None
-    expires: Duration | None
     workers: int | None
     dead_letter: str | None
     order: str | None

@@ -14,6 +14,7 @@ class Option(NamedTuple):
     words: list[str]  # special values, such as "unlimited"
     help: str
     is_for_service: bool  # only a command has it
+    is_for_process: bool  # the file has it at its top
 
 
 OPTIONS = {name: Option(*fields) for name, fields in _native.declared_options()}
@@ -39,13 +40,13 @@ def reject_unknown(owner: str, options: Mapping[str, object], keywords: type) ->
 def _converted(name: str, value: Any) -> object:
     option = OPTIONS[name]
     if option.type == OptionType.DURATION and value not in option.words:
-        return _duration_text(name, value)
+        return duration_text(name, value)
     if option.type == OptionType.DURATION_RANGE:
         if not isinstance(value, (tuple, list)) or len(value) != 2:
             raise ConfigError(f"{name} must be the first and the longest delay, such as (1, 3600)")
-        return "..".join(_duration_text(name, one) for one in value)
+        return "..".join(duration_text(name, one) for one in value)
     return value
 
 
-def _duration_text(name: str, duration: Duration) -> str:
+def duration_text(name: str, duration: Duration) -> str:
     return f"{(microseconds(duration, name) + 999) // 1000}ms"

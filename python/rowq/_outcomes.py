@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import os
 
-from . import _native
-from ._app import Handler
 from ._errors import (
     ArgumentError,
     ConnectError,
@@ -18,60 +16,62 @@ from ._errors import (
     StepFailed,
     Suspended,
     TimedOut,
-    WorkflowError,
 )
-from ._hooks import HookRunner
+from ._protocol import Job
+from ._tasks import Handler
 from ._tracebacks import class_path, report
-from ._values import microseconds
+from ._values import MAX_VALUE_BYTES, microseconds
 
 
-class Outcomes:
-    """Settles jobs, and keeps their values and exceptions for the hooks. Thread safe."""
-
-    def __init__(self, hooks: HookRunner) -> None:
-        self._hooks = hooks
-        self._process = os.getpid()
-
-    def ack(self, job: _native.Job, handler: Handler, value: object) -> None:
-        self._hooks.remember(job, value, None)
-        try:
-            _ack(job, handler, value)
-        except WorkflowError as error:  # the push has asked for a result that cannot be stored
-            raise DeadLetter(str(error)) from None
-
-    def fail(self, job: _native.Job, handler: Handler, error: BaseException) -> None:
-        if os.getpid() != self._process:  # the task has forked, and the child has come back
-            os._exit(
-                error.code if isinstance(error, SystemExit) and isinstance(error.code, int) else 1
-            )
-        if job.was_interrupted and job.interruption == "stopped":
-            return job.release()  # also if a library has made another exception of the interruption
-        delay, error = -1, _deciding(error)
-        try:
-            if isinstance(error, (RetryAfter, Snooze)):
-                delay = microseconds(error.delay, "the delay")
-        except Exception as invalid:
-            error = invalid
-        if isinstance(error, (Snooze, Suspended, Interrupted)):
-            return job.release() if isinstance(error, Interrupted) else job.snooze(max(delay, 0))
-        # A newer or older release of the task may accept arguments that this one does not.
-        retried = isinstance(
-            error, (RetryAfter, ArgumentError, ConnectError, DatabaseError, handler.retry_on)
-        )
-        dies = isinstance(error, DeadLetter | StepFailed) or not retried
-        trace = report(job, error, is_expected=isinstance(error, RetryAfter))
-        self._hooks.remember(job, None, error)
-        job.fail(f"the task raised {class_path(type(error))}", trace, dies, delay)
-
-
-def _ack(job: _native.Job, handler: Handler, value: object) -> None:
-    returned = handler.task._signature.result
+def ack(job: Job, handler: Handler, value: object) -> None:
+    _leave_forked_child(job, 0)
+    job.ending = value, None
+    if not job.keeps_result:
+        return job.end("ack")
     try:
-        result = returned.encode(value, "the task's result") if job.keeps_result else ""
-    except EncodeError as error:
-        job.ack_without_result(str(error))
+        result = handler.task._signature.result.encode(value, "the task's result")
+        if (size := len(result.encode())) > MAX_VALUE_BYTES:
+            raise EncodeError(
+                f"the task's result has {size} bytes, but the limit is 1 MiB: store it elsewhere, "
+                "and return its location"
+            )
+    except EncodeError as error:  # the job is dead if its push has asked for the result
+        job.ending = value, DeadLetter(str(error))
+        job.end("ack", result_error=str(error))
     else:
-        job.ack(result)
+        job.end("ack", result=result)
+
+
+def fail(job: Job, handler: Handler, error: BaseException) -> None:
+    is_exit = isinstance(error, SystemExit) and isinstance(error.code, int)
+    _leave_forked_child(job, getattr(error, "code", 1) if is_exit else 1)
+    delay, error = None, _deciding(error)
+    try:
+        if isinstance(error, (RetryAfter, Snooze)):
+            delay = microseconds(error.delay, "the delay") / 1e3
+    except Exception as invalid:
+        error = invalid
+    # A library may have made another exception of the interruption.
+    if isinstance(error, Interrupted) or job.forced_by not in ("", "timed_out"):
+        return job.end("interrupted", error="the task raised rowq.Interrupted")
+    if isinstance(error, (Snooze, Suspended)):
+        return job.end("snooze", delay=delay or 0)
+    # A newer or older release of the task may accept arguments that this one does not.
+    retried = isinstance(
+        error, (RetryAfter, ArgumentError, ConnectError, DatabaseError, handler.retry_on)
+    )
+    outcome = "retry" if delay is None else "retry_after"
+    if isinstance(error, DeadLetter | StepFailed) or not retried:
+        outcome = "dead_letter"
+    trace = report(job, error, is_expected=isinstance(error, RetryAfter))
+    job.ending = None, error
+    job.end(outcome, error=f"the task raised {class_path(type(error))}", details=trace, delay=delay)
+
+
+def _leave_forked_child(job: Job, status: int) -> None:
+    """A task may fork, and its child may come back here."""
+    if os.getpid() != job.process:
+        os._exit(status)
 
 
 def _deciding(error: BaseException) -> BaseException:

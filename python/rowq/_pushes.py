@@ -157,9 +157,9 @@ Insert: TypeAlias = Callable[[list[dict[str, Any]]], list[tuple[Id, str]]]
 
 
 class Publisher:
-    def __init__(self, client: Client, middleware: list[PushMiddleware]) -> None:
+    def __init__(self, client: Client) -> None:
         self.client = client
-        self.middleware = middleware
+        self.middleware: list[PushMiddleware] = []
 
     def push(self, jobs: Iterable[NewJob[T]], connection: object = None) -> list[Job[T]]:
         return self.client.write(*self._plan(prepared(jobs), connection))

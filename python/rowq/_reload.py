@@ -5,64 +5,61 @@ The watching process never loads the app, so it outlives code that cannot be imp
 
 import os
 import signal
-import subprocess
 import sys
 import threading
-from collections.abc import Callable
+from collections.abc import Iterator
+from typing import Any
 
 from ._errors import ConfigError
-from ._supervisor import STOP_SIGNALS
-from ._waiting import spawn
+from ._launcher import Launcher
+from ._worker_process import STOP_SIGNALS
 
 
-def run_with_reload(start: Callable[[int], subprocess.Popen[bytes]]) -> int:
-    """`start` gets a descriptor, which its process must pass to `stop_with_reloader`."""
-    try:
-        import watchfiles
-    except ImportError:
-        raise ConfigError('--reload needs watchfiles: pip install "rowq[reload]"') from None
-    child: subprocess.Popen[bytes] | None = None
+def run_as_child(launcher: Launcher, reloads: bool) -> int:
+    """Passes the stop signals on to the command's child, and returns its exit status."""
     stopping = threading.Event()
-    lifeline, _held_until_exit = os.pipe()
+    changes = _watch(stopping) if reloads else None
+    child = None
 
     def stop(*_: object) -> None:
         stopping.set()
         if child:
             child.terminate()
 
-    for number in STOP_SIGNALS:
-        signal.signal(number, stop)
-    for changes in watchfiles.watch(
+    before = {number: signal.signal(number, stop) for number in STOP_SIGNALS}
+    try:
+        while not stopping.is_set():
+            with launcher.child_supervisor() as child:
+                if stopping.is_set():
+                    child.terminate()
+                if changes is None:
+                    return child.wait()
+                for changed in changes:
+                    if changed:
+                        _say(f"{os.path.relpath(min(changed)[1])} has changed; restarting")
+                        child.terminate()
+                        break
+                    if child.returncode is None and child.poll() is not None:
+                        _say("the worker has ended, and starts again when a file changes")
+        return os.EX_OK
+    finally:
+        for number, handler in before.items():
+            signal.signal(number, handler)
+
+
+def _watch(stopping: threading.Event) -> Iterator[set[tuple[Any, str]]]:
+    try:
+        import watchfiles
+    except ImportError:
+        raise ConfigError('--reload needs watchfiles: pip install "rowq[reload]"') from None
+    return watchfiles.watch(
         os.getcwd(),
         watch_filter=watchfiles.PythonFilter(extra_extensions=[".toml"]),
         stop_event=stopping,
         rust_timeout=200,
         yield_on_timeout=True,
         ignore_permission_denied=True,
-    ):
-        if child and changes:
-            _say(f"{os.path.relpath(min(changes)[1])} has changed; restarting")
-            child.terminate()
-            child.wait()
-        if (changes or not child) and not stopping.is_set():
-            child = start(lifeline)
-            if stopping.is_set():
-                child.terminate()
-        elif child and child.returncode is None and child.poll() is not None:
-            _say("the worker has ended, and starts again when a file changes")
-    if child:
-        child.wait()
-    return os.EX_OK
-
-
-def stop_with_reloader(lifeline: int) -> None:
-    """Stops this process if the watching one is killed, or its terminal is closed."""
-
-    def wait() -> None:
-        os.read(lifeline, 1)
-        os.kill(os.getpid(), signal.SIGTERM)
-
-    spawn(wait)
+    )
 
 
 def _say(text: str) -> None:

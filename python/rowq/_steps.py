@@ -7,12 +7,13 @@ import contextlib
 import contextvars
 import functools
 import inspect
+import threading
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any, Generic, ParamSpec, TypeVar, cast
 
-from . import _native
+from . import _protocol
 from ._annotations import result_type
 from ._calls import Calls, off_loop
 from ._codec import ResultType
@@ -28,8 +29,8 @@ from ._errors import (
     WorkflowError,
     interruption_for,
 )
-from ._interrupts import interruptibly, is_thread_of
 from ._jobs import Job
+from ._protocol import Message
 from ._pushes import NewJob, connection_of, prepared
 from ._sessions import Session, adapt, push_async
 from ._step_transactions import (
@@ -41,13 +42,12 @@ from ._step_transactions import (
     run_statements,
     transaction_on,
 )
-from ._tasks import Task
+from ._tasks import Exceptions, Task
 from ._tracebacks import report, text_of
-from ._values import Id, checked_name, decode, encode, microseconds
+from ._values import MAX_VALUE_BYTES, Id, checked_name, decode, encode, microseconds
 
 P = ParamSpec("P")
 R = TypeVar("R")
-Exceptions = type[BaseException] | tuple[type[BaseException], ...]
 
 # The causes for which `raise_if_stop_requested` has raised within the current step.
 raised_in_step = contextvars.ContextVar[list[str]]("rowq.raised_in_step")
@@ -81,16 +81,22 @@ class _Step:
     returned: ResultType
     has_raised: bool = False  # its function, and not the transaction around it
 
-    def encode(self, call: _native.Call, value: object) -> str:
+    def encode(self, job: _protocol.Job, value: object) -> str:
+        """The work is done, so the task must not see a failure, and compensate for it."""
+        what = f'the value of the step "{self.name}"'
         try:
-            return self.returned.encode(value, f'the value of the step "{self.name}"')
-        except EncodeError as error:  # the work is done, so the task must not compensate for it
-            call.kill_job(str(error))
+            text = self.returned.encode(value, what)
+        except EncodeError as error:
+            job.kill(str(error))
+        if len(text) > MAX_VALUE_BYTES:
+            job.kill(f"{what} exceeds 1 MiB: store it elsewhere, and return its location")
+        return text
 
-    def result(self, stored: bytes | _native._Failure) -> StepResult[Any]:
-        if isinstance(stored, bytes):
-            return StepResult(self.name, self.returned.decode(decode(stored)))
-        return StepResult(self.name, failure=_stored_failure(stored))
+    def result(self, stored: Message) -> StepResult[Any]:
+        if "failure" in stored:
+            return StepResult(self.name, failure=_stored_failure(stored["failure"]))
+        value = decode(_protocol.bytes_in(stored, "value"))
+        return StepResult(self.name, self.returned.decode(value))
 
 
 class Steps:
@@ -105,6 +111,7 @@ class Steps:
         connection: object,
     ) -> None:
         self._calls = calls
+        self._job = calls.job
         self._task = task
         self._connector = task._publisher.client.connector
         self._options = options
@@ -115,11 +122,11 @@ class Steps:
         """Like `Delivery.step`."""
         step = self._step(name, function, *args, **kwargs)
         connection = self._checked_connection(for_coroutine=False)
-        with self._calls.call() as call:
-            self._refuse_open_transaction(call, name, connection)
-            if call.begin(name, None, self._options) is not None:
-                self._attempt(call, 0, step, connection)
-            return cast(R, step.result(call.end()[0]).get())
+        with self._calls.call():
+            self._refuse_open_transaction(name, connection)
+            if (reply := self._begin(name))["attempt"]:
+                reply = self._attempt(0, step, connection)
+        return cast(R, step.result(reply["results"][0]).get())
 
     async def astep(
         self, name: str, function: Callable[P, Awaitable[R]], /, *args: P.args, **kwargs: P.kwargs
@@ -127,86 +134,86 @@ class Steps:
         """Like `Delivery.astep`."""
         step = self._step(name, function, *args, **kwargs)
         connection = self._checked_connection(for_coroutine=True)
-        async with self._calls.acall() as call:
-            self._refuse_open_transaction(call, name, connection)
-            if await off_loop(lambda: call.begin(name, None, self._options)) is not None:
-                await self._aattempt(call, 0, step, connection)
-            return cast(R, step.result(call.end()[0]).get())
+        async with self._calls.acall():
+            self._refuse_open_transaction(name, connection)
+            if (reply := await off_loop(lambda: self._begin(name)))["attempt"]:
+                reply = await self._aattempt(0, step, connection)
+        return cast(R, step.result(reply["results"][0]).get())
 
     def parallel(self, name: str, steps: Mapping[str, Callable[[], R]], /) -> list[StepResult[R]]:
         """Like `Delivery.parallel`."""
         members = self._members(steps)
-        with self._calls.call() as call:
-            self._refuse_open_transaction(call, name, None)
 
-            def work(index: int | None) -> None:
-                while index is not None:
-                    self._attempt(call, index, members[index], None)
-                    index = call.next()
+        def work(index: int) -> Message:
+            while (reply := self._attempt(index, members[index], None))["attempt"]:
+                [index] = reply["attempt"]
+            return reply
 
-            def work_on_thread(index: int) -> None:
-                with self._connector.around_hook():
-                    work(index)
+        def work_on_thread(index: int) -> Message:
+            with self._connector.around_hook():
+                return work(index)
 
-            first = call.begin(checked_name(name), [*steps], self._options)
+        with self._calls.call():
+            self._refuse_open_transaction(name, None)
             if self._connector._is_temporary:  # only this thread has the test's connections
-                work(first)
-            elif first is not None:
-                with ThreadPoolExecutor(self._options["concurrency"], "rowq-step") as threads:
-                    running = [
-                        threads.submit(contextvars.copy_context().run, work_on_thread, index)
-                        for index in self._first_steps(call, first)
-                    ]
-                for one in running:
-                    one.result()
-            return list(map(_Step.result, members, call.end()))
+                first = self._begin(name, parallel=[*steps], concurrency=1)
+                return _results_in([first, *map(work, first["attempt"])], members)
+            first = self._begin(name, parallel=[*steps])
+            with ThreadPoolExecutor(self._options["concurrency"], "rowq-step") as threads:
+                running = [
+                    threads.submit(contextvars.copy_context().run, work_on_thread, index)
+                    for index in first["attempt"]
+                ]
+            return _results_in([first, *(one.result() for one in running)], members)
 
     async def aparallel(
         self, name: str, steps: Mapping[str, Callable[[], Awaitable[R]]], /
     ) -> list[StepResult[R]]:
         """Like `Delivery.aparallel`."""
         members = self._members(steps)
-        async with self._calls.acall() as call:
-            self._refuse_open_transaction(call, name, None)
 
-            async def work(index: int | None) -> None:
-                while index is not None:
-                    await self._aattempt(call, index, members[index], None)
-                    index = await off_loop(call.next)
+        async def work(index: int) -> Message:
+            while (reply := await self._aattempt(index, members[index], None))["attempt"]:
+                [index] = reply["attempt"]
+            return reply
 
-            def begin() -> list[int]:
-                first = call.begin(checked_name(name), [*steps], self._options)
-                return [] if first is None else self._first_steps(call, first)
-
-            running = map(work, await off_loop(begin))
-            for error in await asyncio.gather(*running, return_exceptions=True):
-                if error:
-                    raise error
-            return list(map(_Step.result, members, call.end()))
+        async with self._calls.acall():
+            self._refuse_open_transaction(name, None)
+            replies = [await off_loop(lambda: self._begin(name, parallel=[*steps]))]
+            running = map(work, replies[0]["attempt"])
+            for last in await asyncio.gather(*running, return_exceptions=True):
+                if isinstance(last, BaseException):
+                    raise last
+                replies.append(last)
+            return _results_in(replies, members)
 
     def push(self, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
         """Like `Delivery.push`."""
-        with self._calls.call() as call:
-            self._refuse_open_transaction(call, name, None)
-            return self._push(call, name, jobs)
+        with self._calls.call():
+            self._refuse_open_transaction(name, None)
+            return self._push(name, jobs)
 
     async def apush(self, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
         """Like `Delivery.apush`."""
-        async with self._calls.acall() as call:
-            self._refuse_open_transaction(call, name, None)
-            return await off_loop(lambda: self._push(call, name, jobs))
+        async with self._calls.acall():
+            self._refuse_open_transaction(name, None)
+            return await off_loop(lambda: self._push(name, jobs))
 
-    def _push(self, call: _native.Call, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
+    def _begin(self, name: str, **more: object) -> Message:
+        return self._job.call("step", name=checked_name(name), **self._options | more)
+
+    def _push(self, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
         new = prepared(jobs)
         if connection_of(new, self._connection) is not None:
             raise ConfigError("this step pushes in its own transaction: omit the connection")
 
         def insert(fields: list[dict[str, Any]]) -> list[tuple[Id, str]]:
-            kept = [one | {"keep_result": one.get("keep_result") or 0} for one in fields]
-            stored = call.push(checked_name(name), self._options, kept)
-            if isinstance(stored, tuple):
-                raise _stored_failure(stored)
-            return [(id, "inserted") for id in stored]
+            jobs = [*map(_job_in_protocol, fields)]
+            reply = self._job.call("push", step=checked_name(name), jobs=jobs, **self._options)
+            if "failure" in reply:
+                raise _stored_failure(reply["failure"])
+            as_id = type(self._job.id)
+            return [(as_id(id), "inserted") for id in reply["ids"]]
 
         return self._task._publisher.through_middleware(new, insert)
 
@@ -223,115 +230,130 @@ class Steps:
             raise ConfigError("parallel steps cannot share a connection: run them one by one")
         return [self._step(name, function) for name, function in steps.items()]
 
-    def _first_steps(self, call: _native.Call, first: int) -> list[int]:
-        """Returns one step for each thread or task."""
-        indexes = [first]
-        while len(indexes) < self._options["concurrency"] and (index := call.next()) is not None:
-            indexes.append(index)
-        return indexes
-
     def _checked_connection(self, *, for_coroutine: bool) -> Any:
         if self._connection is None:
             return None
         return checked_connection(self._connection, for_coroutine=for_coroutine)
 
-    def _refuse_open_transaction(self, call: _native.Call, name: str, connection: Any) -> None:
+    def _refuse_open_transaction(self, name: str, connection: Any) -> None:
         refusal = _IN_TRANSACTION.format(name)
         if self._connector.has_open_transaction():
-            call.kill_job(refusal)
+            self._job.kill(refusal)
         if is_in_transaction(connection) and not self._connector._defers(connection, refusal):
-            call.kill_job(refusal)
+            self._job.kill(refusal)
 
-    def _attempt(self, call: _native.Call, index: int, step: _Step, connection: Any) -> None:
+    def _attempt(self, index: int, step: _Step, connection: Any) -> Message:
+        """Runs a step's function, reports how it has ended, and returns the reply."""
+        job, text = self._job, ""
+
         def value() -> str:
-            job = self._calls.job
-            with _inside_step(job, step, can_be_forced=is_thread_of(job)):
-                returned = interruptibly(step.function)
+            can_be_forced = threading.get_ident() == job.signalled_thread
+            with _inside_step(job, step, can_be_forced=can_be_forced), job.interruptible(True):
+                returned = step.function()
             if inspect.iscoroutine(returned):
                 returned.close()
-                call.kill_job(f'step "{step.name}" is a coroutine: use astep() or aparallel()')
-            return step.encode(call, returned)
+                job.kill(f'step "{step.name}" is a coroutine: use astep() or aparallel()')
+            return step.encode(job, returned)
 
         try:
             if connection is None or self._connector._is_temporary:
                 with transaction_on(connection):
                     text = value()
-                return call.finish(index, text)
-            first = call.first_statements()
-            with contextlib.suppress(MissingRow), transaction_on(connection):
-                with adapt(connection) as session:
-                    self._run_first(call, first, session)
-                last = call.last_statements(value())
-                require_transaction(connection)
-                with adapt(connection) as session:
-                    run_statements(session, last)
-            call.end_transaction()
+            else:
+                first = self._statements("step_begin_transaction")
+                with contextlib.suppress(MissingRow), transaction_on(connection):
+                    with adapt(connection) as session:
+                        self._run_first(first, session)
+                    last = self._statements("step_prepare_commit", text := value())
+                    require_transaction(connection)
+                    with adapt(connection) as session:
+                        run_statements(session, last)
         except Exception as error:
-            self._fail(call, index, step, error)
+            return self._fail(index, step, error)
+        return job.call("step_done", index=index, value=text)
 
-    async def _aattempt(self, call: _native.Call, index: int, step: _Step, connection: Any) -> None:
+    async def _aattempt(self, index: int, step: _Step, connection: Any) -> Message:
+        job, text = self._job, ""
+
         async def value() -> str:
-            with _inside_step(self._calls.job, step, can_be_forced=True):
+            with _inside_step(job, step, can_be_forced=True):
                 called = step.function()
                 returned = await called if inspect.isawaitable(called) else called
-            return step.encode(call, returned)
+            return step.encode(job, returned)
 
         try:
             if connection is None or self._connector._is_temporary:
                 async with transaction_on(connection):
                     text = await value()
-                return await off_loop(lambda: call.finish(index, text))
-            first = await off_loop(call.first_statements)
-            with contextlib.suppress(MissingRow):
-                async with transaction_on(connection):
-                    await push_async(connection, functools.partial(self._run_first, call, first))
-                    last = await off_loop(functools.partial(call.last_statements, await value()))
-                    require_transaction(connection)
-                    await push_async(connection, lambda session: run_statements(session, last))
-            await off_loop(call.end_transaction)
+            else:
+                first = await off_loop(lambda: self._statements("step_begin_transaction"))
+                with contextlib.suppress(MissingRow):
+                    async with transaction_on(connection):
+                        await push_async(connection, functools.partial(self._run_first, first))
+                        text = await value()
+                        last = await off_loop(lambda: self._statements("step_prepare_commit", text))
+                        require_transaction(connection)
+                        await push_async(connection, lambda session: run_statements(session, last))
         except Exception as error:
-            await off_loop(functools.partial(self._fail, call, index, step, error))
+            return await off_loop(functools.partial(self._fail, index, step, error))
+        return await off_loop(lambda: job.call("step_done", index=index, value=text))
 
-    def _run_first(self, call: _native.Call, statements: Statements, session: Session) -> None:
+    def _statements(self, type: str, value: str = "") -> Statements:
+        reply = self._job.call(type, value=value)
+        return [(one["sql"], one["needs_row"]) for one in reply["statements"]]
+
+    def _run_first(self, statements: Statements, session: Session) -> None:
         try:
             run_statements(session, statements, self._connector.url())
         except ConfigError as error:
-            call.kill_job(str(error))
+            self._job.kill(str(error))
 
-    def _fail(self, call: _native.Call, index: int, step: _Step, error: Exception) -> None:
-        if isinstance(error, WorkflowError):  # the run has halted, and end() raises that
-            return
+    def _fail(self, index: int, step: _Step, error: Exception) -> Message:
+        if isinstance(error, WorkflowError):  # the run has halted
+            raise error
         code, message, details = type(error).__name__, text_of(error), "null"
-        outcome, delay = "dead_letter", 0
+        outcome, delay = "dead_letter", 0.0
         if isinstance(error, StepFailed):
             code, message = str(error.code), str(error.message)
             try:
                 details = encode(error.details, f'the details of the failure of step "{step.name}"')
             except EncodeError as invalid:
-                call.kill_job(str(invalid))
+                self._job.kill(str(invalid))
         elif isinstance(error, RetryAfter | Snooze):
             outcome = "snooze" if isinstance(error, Snooze) else "retry_after"
-            delay = microseconds(error.delay, "the delay")
+            delay = microseconds(error.delay, "the delay") / 1e3
         elif not isinstance(error, DeadLetter):
             is_retried = isinstance(error, (ConnectError, DatabaseError, self._retry_on))
             outcome = "retry" if is_retried or not step.has_raised else outcome
         is_expected = isinstance(error, StepFailed | RetryAfter | Snooze)
-        trace = report(self._calls.job, error, step=step.name, is_expected=is_expected)
-        texts = [one.encode(errors="replace").decode() for one in (code, message, details, trace)]
-        call.fail(index, texts, outcome, delay)
+        trace = report(self._job, error, step=step.name, is_expected=is_expected)
+        failure = {"code": code, "message": message, "details": details, "trace": trace}
+        return self._job.call("step_failed", index=index, outcome=outcome, delay=delay, **failure)
 
 
-def _stored_failure(stored: _native._Failure) -> StepFailed:
-    code, message, details, trace, step = stored
-    failure = StepFailed(code, message, decode(details.encode()))
-    failure.step = step
-    if trace:
-        failure.add_note(f'\nThe last attempt of step "{step}" has raised:\n{trace.rstrip()}')
+def _results_in(replies: list[Message], members: list[_Step]) -> list[StepResult[Any]]:
+    [results] = (one["results"] for one in replies if "results" in one)
+    return list(map(_Step.result, members, results))
+
+
+def _job_in_protocol(fields: dict[str, Any]) -> Message:
+    """Converts microseconds and ids. A child's result is kept while its parent needs it."""
+    job: Message = fields | {"keep_result": fields.get("keep_result") or 0}
+    for name in ("delay", "due_at", "expires", "unique_window", "keep_result"):
+        job[name] = None if job.get(name) is None else job[name] / 1e3
+    return job | {"after": [*map(str, job.get("after") or ())]}
+
+
+def _stored_failure(stored: Message) -> StepFailed:
+    failure = StepFailed(stored["code"], stored["message"], decode(stored["details"].encode()))
+    failure.step = stored["step"]
+    if trace := stored["trace"].rstrip():
+        failure.add_note(f'\nThe last attempt of step "{failure.step}" has raised:\n{trace}')
     return failure
 
 
 @contextlib.contextmanager
-def _inside_step(job: _native.Job, step: _Step, *, can_be_forced: bool) -> Iterator[None]:
+def _inside_step(job: _protocol.Job, step: _Step, *, can_be_forced: bool) -> Iterator[None]:
     """Raises an interruption again if the step's function has swallowed it.
 
     A step on another thread than the task's gets no exception from rowq, so its value counts.

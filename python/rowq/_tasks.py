@@ -4,13 +4,18 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Coroutine
+from contextvars import ContextVar
+from dataclasses import dataclass
+from types import CoroutineType
 from typing import (
     Any,
     Generic,
     ParamSpec,
     Self,
+    TypeAlias,
     TypeVar,
     Unpack,
+    cast,
     overload,
 )
 
@@ -24,11 +29,25 @@ from ._values import Id
 P = ParamSpec("P")
 R = TypeVar("R", covariant=True)
 T = TypeVar("T")
+Exceptions: TypeAlias = type[BaseException] | tuple[type[BaseException], ...]
+
+
+@dataclass
+class DirectCall:
+    """A task that is being called as a plain function."""
+
+    task: Task[..., Any]
+    delivery: Any = None  # what `current_job` has made for it
+
+
+called_directly: ContextVar[DirectCall] = ContextVar("rowq.called_directly")
 
 
 class Task(Generic[P, R]):
-    """A function that `App.task` has declared. Calling it runs it in place. Thread safe.
+    """A function that `App.task` has declared. Thread safe.
 
+    Calling it runs it in place. Outside a job, its steps are then attempted once and not stored,
+    and its waits raise `ConfigError`.
     `kind` is its name in the database, and `function` the undecorated function.
     """
 
@@ -44,7 +63,12 @@ class Task(Generic[P, R]):
         self._signature = TaskSignature(kind, function, codec)
 
     def __call__(self, /, *args: P.args, **kwargs: P.kwargs) -> R:
-        return self.function(*args, **kwargs)
+        before = called_directly.set(DirectCall(self))
+        try:
+            value = self.function(*args, **kwargs)
+        finally:
+            called_directly.reset(before)
+        return cast(R, _awaited_directly(self, value)) if type(value) is CoroutineType else value
 
     def __reduce__(self) -> str:  # by name, like a function
         return self.function.__qualname__
@@ -105,6 +129,24 @@ class Task(Generic[P, R]):
     def job(self, id: Id) -> Job[Any]:
         """Like `App.job`, but the result has the type that this task returns."""
         return Job(self._publisher.client, id_of(id), _signature=self._signature)
+
+
+@dataclass(frozen=True, slots=True)
+class Handler:
+    """What a worker needs to know about a kind."""
+
+    task: Task[..., Any]
+    is_async: bool
+    retry_on: Exceptions
+    policy: dict[str, Any]
+
+
+async def _awaited_directly(task: Task[..., Any], coroutine: Coroutine[Any, Any, T]) -> T:
+    before = called_directly.set(DirectCall(task))
+    try:
+        return await coroutine
+    finally:
+        called_directly.reset(before)
 
 
 def backend_of(task: Any) -> Any:

@@ -3,8 +3,8 @@
 import sys
 import traceback
 
-from . import _native
-from ._connector import logger
+from ._connector import enabled_logger
+from ._protocol import Job
 
 
 def class_path(kind: type) -> str:
@@ -18,7 +18,7 @@ def text_of(error: BaseException) -> str:
         return class_path(type(error))
 
 
-def report(job: _native.Job, error: BaseException, *, step: str = "", is_expected: bool) -> str:
+def report(job: Job, error: BaseException, *, step: str = "", is_expected: bool) -> str:
     """Returns the traceback without rowq's frames, and logs it unless the error `is_expected`."""
     trace = ""
     try:
@@ -29,7 +29,7 @@ def report(job: _native.Job, error: BaseException, *, step: str = "", is_expecte
         trace = "".join(traceback.format_exception(error)).encode(errors="replace").decode()
         if not is_expected:
             event = {"event": "raised", "id": job.id, "kind": job.kind, "attempt": job.attempt}
-            logger.error(
+            enabled_logger().error(
                 "job %s (%s) has raised%s",
                 *(job.id, job.kind, f' in step "{step}"' if step else ""),
                 exc_info=error,

@@ -9,6 +9,7 @@ from ._errors import ConfigError, EncodeError
 Duration: TypeAlias = float | timedelta
 Id: TypeAlias = int | str
 
+MAX_VALUE_BYTES = 2**20  # of a result, or of the value of a step
 MAX_DURATION = timedelta(days=36_525)
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MAX_DEPTH = 200  # rowq's other readers accept 512 levels

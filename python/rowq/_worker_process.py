@@ -1,114 +1,97 @@
-"""A process that exists for its worker, which may therefore use its signals and its main thread.
+"""A resident process of `rowq-worker`. Its parent has the engine, and replaces it if necessary."""
 
-Python's signal handlers wait for the GIL and for the main thread, and a task can hold both. So stop
-signals arrive through the wake-up socket, to which the interpreter's C handler writes at once.
-"""
-
-import contextlib
-import dataclasses
-import json
 import os
 import signal
 import socket
 import threading
-import time
-from collections.abc import Iterator
-from typing import Any
+from collections import deque
+from collections.abc import Callable
 
-from . import _native
 from ._app import App
-from ._connector import logger
-from ._interrupts import handle_interrupt_signal
-from ._supervisor import STARTING, STOP_SIGNALS, Status
-from ._waiting import spawn
-from ._worker import Worker, WorkerOptions
+from ._connector import enabled_logger
+from ._event_loop import EventLoop
+from ._protocol import Connection, Message
+from ._task_runner import TaskRunner
+from ._threads import Reader, Threads
+from ._worker import refuse_green_threads
+
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
+# Few programs use it, and it is harmless while it has no handler.
+_INTERRUPT_SIGNAL = signal.SIGURG
 
 
-class WorkerProcess:
-    def __init__(self, app: App, options: dict[str, Any], plan: _native.WorkerPlan) -> None:
-        own = {one.name: options[one.name] for one in dataclasses.fields(WorkerOptions)}
-        self._worker = Worker(app, WorkerOptions(**own))
-        now = time.monotonic()
-        self._options = options | {
-            "exports_metrics": bool(plan.listen),
-            # A replacement must not win against a newer release that has started meanwhile.
-            "declaration_age": round((now - options.get("supervised_since", now)) * 1e6),
-            "exports_backlog": not options.get("slot"),
-            "uses_main_thread": plan.workers == 1,
-        }
-        self._wakeup, self._signals = socket.socketpair()
-        self._wakeup.setblocking(False)
-        self._signals.setblocking(True)  # the app may have set a default timeout
+def serve(app: App, threads: int) -> None:
+    """Runs jobs until the parent closes the connections. `threads` is 0 for coroutines."""
+    refuse_green_threads()
+    _leave_stopping_to_parent()
+    loop = EventLoop()
+    loop.workers = offered = int(os.environ["ROWQ_WORKERS"])
+    if threads == 1:
+        return _serve_on_main_thread(app, loop)
+    pool = Threads()
+    runner = TaskRunner(app, loop, pool.submit)
+    runner.start()
+    Reader([_connect() for _ in range(min(threads or offered, offered))], runner).run()
+    pool.join()
+    runner.stop()
 
-    def status(self) -> Status:
-        """May be called from any thread."""
-        worker = self._worker
-        return dict(json.loads(worker._native.status())) if worker._process else STARTING
 
-    def run_standalone(self) -> int:
-        with self._signals, self._handling_signals():
-            self._worker._start(_native.Mode.STANDALONE, self._signals.fileno(), self._options)
-            self._work()
-        if reason := self.status()["reason"]:
-            logger.warning("the process ends, because %s", reason)
-        return os.EX_TEMPFAIL if reason else os.EX_OK
+def _serve_on_main_thread(app: App, loop: EventLoop) -> None:
+    pending = deque[Callable[[], None]]()
+    runner = TaskRunner(app, loop, pending.append)
 
-    def run_supervised(self, channel: int) -> int:
-        with self._handling_signals():
-            self._worker._start(_native.Mode.SUPERVISED, channel, self._options)
-            spawn(self._stop_on_signal)
-            self._work()
-        return os.EX_OK
+    def dispatch(connection: Connection, message: Message) -> None:
+        if message["type"] == "job" and connection.job:
+            connection.job.signalled_thread = threading.get_ident()
+        runner.dispatch(connection, message)
 
-    def _work(self) -> None:
-        if self._options["uses_main_thread"]:
-            handle_interrupt_signal()
-            while self._worker._run_next():
-                self._set_wakeup()  # asyncio's add_signal_handler() replaces it
-        self._worker.wait()
+    def interrupt(*_: object) -> None:
+        if connection.job:
+            connection.job.note_signal()
 
-    def _stop_on_signal(self) -> None:
-        """systemd signals every process. That must not count as the supervisor's second signal."""
-        with self._signals:
-            while number := self._signals.recv(1):
-                if number[0] in STOP_SIGNALS:
-                    self._worker._native.request_stop()
+    runner.start()
+    connection = Connection(_connect(), dispatch, has_reader=False)
+    signal.signal(_INTERRUPT_SIGNAL, interrupt)
+    connection.send(runner.hello() | {"stop_signal": _INTERRUPT_SIGNAL})
+    while connection.read():
+        while pending:
+            pending.popleft()()
+    connection.close()
+    runner.stop()
 
-    def _set_wakeup(self) -> None:
-        signal.set_wakeup_fd(self._wakeup.fileno(), warn_on_full_buffer=False)
 
-    @contextlib.contextmanager
-    def _handling_signals(self) -> Iterator[None]:
-        os.register_at_fork(
-            before=_block_stop_signals,
-            after_in_parent=_restore_signal_mask,
-            after_in_child=_restore_default_signals,
-        )
-        self._set_wakeup()
+def _connect() -> socket.socket:
+    connected = socket.socket(socket.AF_UNIX)
+    connected.connect(os.environ["ROWQ_WORKER_SOCKET"])
+    return connected
+
+
+def _leave_stopping_to_parent() -> None:
+    """systemd signals every process of a service. But a task's forked child must be able to die.
+
+    It may get a signal at once, while it still has this process's handlers.
+    """
+    forking = threading.local()
+
+    def block() -> None:
+        forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
+
+    def unblock() -> None:
+        signal.pthread_sigmask(signal.SIG_SETMASK, forking.mask)
+
+    def restore_defaults() -> None:
         for number in STOP_SIGNALS:
-            signal.signal(number, lambda *_: None)
-        try:
-            yield
-        finally:
-            signal.set_wakeup_fd(-1)
-            self._wakeup.close()
+            signal.signal(number, signal.SIG_DFL)
+        unblock()
 
-
-_forking = threading.local()
-
-
-def _block_stop_signals() -> None:
-    """A child may get a signal at once, while it still has the worker's handler and socket."""
-    _forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
-
-
-def _restore_signal_mask() -> None:
-    signal.pthread_sigmask(signal.SIG_SETMASK, _forking.mask)
-
-
-def _restore_default_signals() -> None:
-    """A task's forked child must be able to die, and must not stop the worker."""
-    signal.set_wakeup_fd(-1)
+    os.register_at_fork(before=block, after_in_parent=unblock, after_in_child=restore_defaults)
     for number in STOP_SIGNALS:
-        signal.signal(number, signal.SIG_DFL)
-    _restore_signal_mask()
+        signal.signal(number, lambda *_: None)
+
+
+def skip_breakpoint(*_: object, **__: object) -> None:
+    """What `breakpoint()` calls, unless the variable PYTHONBREAKPOINT names another debugger."""
+    enabled_logger().warning(
+        "breakpoint() is skipped, because this process has no terminal: start the worker with "
+        "--in-process, or call the task in a test"
+    )

@@ -152,3 +152,23 @@ def pytest_runtest_makereport():
         (name, text.encode(errors="replace").decode()) for name, text in report.sections
     ]
     return report
+
+
+@pytest.fixture
+def work(start):
+    return lambda *flags: start("rowq-worker", "worker_tasks", "--poll-interval", "50ms", *flags)
+
+
+@pytest.fixture
+def push(app):
+    return lambda kind, **arguments: app.external(kind).using(keep_result=True).push(**arguments)
+
+
+def runs(prefix=""):
+    """Returns the name, process and attempt of each note that worker_tasks has written."""
+    lines = Path("runs").read_text().split("\n")[:-1] if Path("runs").exists() else []
+    return [
+        (name, int(pid), int(n))
+        for name, pid, n in map(str.split, lines)
+        if name.startswith(prefix)
+    ]

@@ -6,6 +6,7 @@ import sys
 
 from django.contrib.auth.models import User
 from django.core import checks
+from django.core.management import call_command
 from django.db import connection, transaction
 from django.test import SimpleTestCase, TestCase, TransactionTestCase, override_settings
 from shop.tasks import remove_users, sign_up, task, welcome
@@ -233,7 +234,7 @@ def test_a_function_with_fixtures(db, rowq_queue):
 with override_settings(TASKS=(ANY_QUEUE := {"default": ROWQ | {"QUEUES": []}})):
 
     @task(queue_name="patient")
-    @options(partition_key=lambda tenant: tenant)
+    @options(partition_key=lambda tenant: tenant, max_attempts=3)
     def fail_for(tenant):
         raise KeyError(f"tenant {rowq.current_job().partition_key}")
 
@@ -241,7 +242,30 @@ with override_settings(TASKS=(ANY_QUEUE := {"default": ROWQ | {"QUEUES": []}})):
 @override_settings(TASKS=ANY_QUEUE)
 class InADeclaredQueue(WithQueue, TestCase):
     def test_a_task_gets_its_attempts_and_can_be_redriven(self):
-        get_app().queue("patient", max_attempts=3)
         result = self.finished(fail_for.enqueue(7))
         assert result.attempts == 3 and "tenant 7" in result.errors[0].traceback
         assert get_app().jobs.redrive(kind=fail_for) == 1
+
+    def test_a_queue_that_no_worker_knows_is_reported(self):
+        with self.assertLogs("rowq") as logged:
+            fail_for.using(queue_name="unknown").enqueue(7)
+        assert "--queue unknown" in logged.output[0]
+
+
+class Flushed(TransactionTestCase):
+    def test_no_job_is_left_for_the_next_test(self):
+        get_app().close()
+        result = repeat.enqueue("x")
+        call_command("flush", interactive=False)
+        self.assertRaises(TaskResultDoesNotExist, repeat.get_result, result.id)
+        with connection.cursor() as cursor:
+            cursor.execute("SELECT count(*) FROM rowq_promises")
+            assert cursor.fetchone()[0] == 0
+
+
+class Eager(TestCase):
+    def test_a_task_runs_when_it_is_enqueued(self):
+        with TestQueue(get_app(), eager=True):
+            result = sign_up("ada")
+            result.refresh()
+            assert result.return_value == "Welcome, ada"

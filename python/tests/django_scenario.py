@@ -147,7 +147,7 @@ def use_two_backends():
     with rowq.Worker(get_app()):
         assert finished(plain).attempts == 1
         eventually(User.objects.exists)
-    command("python", "manage.py", "rowq_worker", "--backend=patient", "--drain", "--processes=0")
+    command("python", "manage.py", "rowq_worker", "--backend=patient", "--drain", "--in-process")
     assert (finished(patient).attempts, patient.backend) == (3, "patient")
     assert patient.started_at < patient.last_attempted_at
 

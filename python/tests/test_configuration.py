@@ -47,7 +47,7 @@ def test_the_password_command_runs_and_an_argument_overrides_it(configured, url)
 
 
 @pytest.mark.parametrize("argument", [None, 5])
-def test_the_most_specific_option_wins(configured, argument):
+def test_the_code_overrides_the_options_and_those_the_file(configured, argument):
     app = configured("""
         defaults = { table = "own", backoff = "0s..0s", max_attempts = 1 }
         [[subscription]]
@@ -63,10 +63,12 @@ def test_the_most_specific_option_wins(configured, argument):
 
     app.task(fail, kind="plain").push()
     app.task(fail, kind="task", max_attempts=3).push()
-    app.task(fail, kind="entry", max_attempts=3).push()
+    app.task(fail, kind="entry").push()
     app.external("old").push()
     drain(app, max_attempts=argument)
-    assert attempts == {"plain": argument or 2, "task": 3, "entry": 4, "old": 4}
+    assert attempts == {"plain": argument or 2, "task": 3} | dict.fromkeys(
+        ["entry", "old"], argument or 4
+    )
     listed = command("rowq", "--table", "own", "--json", "ls", "--queue", "failed")
     assert len(listed.splitlines()) == 4
 
@@ -110,7 +112,9 @@ def test_the_command_takes_its_service_limits_and_schedules_from_the_file(config
         "import rowq\napp = rowq.App(config='rowq.toml')\n"
         "app.task(lambda: open('ran', 'w').close(), kind='k')"
     )
-    worker = start("rowq-worker", "filed", "--backoff", "1..5m", "--max-attempts", "unlimited")
+    worker = start(
+        "rowq-worker", "filed", "--workers", 1, "--backoff", "1..5m", "--max-attempts", "unlimited"
+    )
     eventually(Path("ran").exists)
     worker.terminate()
     assert worker.wait(SOON) == 0
@@ -122,7 +126,7 @@ def test_the_command_takes_its_service_limits_and_schedules_from_the_file(config
 def test_what_python_cannot_do_is_refused(configured):
     app = configured("[[subscription]]\nbatch = 5")
     app.task(lambda: None, kind="k")
-    with pytest.raises(rowq.ConfigError, match=r"toml:1:1: .* batch"):
+    with pytest.raises(rowq.ConfigError, match=r"toml: .* batch"):
         drain(app)
     with pytest.raises(rowq.ConfigError, match="pool_size must be a whole number"):
         rowq.App(pool_size=1.5)

@@ -1,7 +1,6 @@
 """New releases, the documented database users, and the commands that start workers."""
 
 import contextlib
-import json
 import re
 import uuid
 from pathlib import Path
@@ -36,25 +35,6 @@ def test_a_renamed_schedule_runs_under_one_name_and_a_removed_one_stops(url):
             eventually(lambda: sum(one > max(times("removed")) for one in times("renamed")) > 1)
     assert len(times("renamed")) == len(set(times("renamed")))
     assert "before" not in command("rowq", "schedule", "ls")
-
-
-def test_a_replaced_process_of_the_old_release_leaves_the_new_limit(start, app):
-    Path("old.py").write_text("""
-import rowq
-app = rowq.App()
-app.task(lambda: None, kind="task")
-app.limit(concurrency=1)
-""")
-    start("rowq-worker", "old", "--max-jobs", 1)
-    old_task = app.external("task").using(keep_result=True)
-    old_task.push().result(SOON)
-    newer = rowq.App()
-    newer.task(lambda: None, kind="other", queue="other")
-    newer.limit(concurrency=2)
-    with rowq.Worker(newer):
-        for _ in range(2):  # the second runs in a process that has started since
-            old_task.push().result(SOON)
-        assert json.loads(command("rowq", "--json", "limit"))["concurrency"] == 2
 
 
 @pytest.fixture
@@ -105,7 +85,7 @@ def test_reload_follows_changes_and_outlives_a_syntax_error(app, start, monkeypa
     source = "import os, rowq\napp = rowq.App()\napp.task(lambda: [{}, os.getpid()], kind='v')"
     task = app.external("v").using(keep_result=True)
     Path("edited.py").write_text(source.format(1))
-    reloader = start("rowq-worker", "edited", "--reload", "--poll-interval", "50ms")
+    reloader = start("rowq-worker", "edited", "--reload", "--workers", 1, "--poll-interval", "50ms")
     assert task.push().result(SOON)[0] == 1
     Path("edited.py").write_text("def (")
     eventually(lambda: "starts again when a file changes" in Path("log").read_text())
@@ -131,7 +111,7 @@ if sys.argv[1] == "set_up":
     call_command("migrate", verbosity=0)
     __import__("shop.tasks").tasks.report.enqueue()
     if sys.argv[2:]:
-        call_command("rowq_worker", drain=True)
+        call_command("rowq_worker", drain=True, workers=1)
 else:
     execute_from_command_line()
 """
@@ -166,7 +146,7 @@ def report():
         command("python", f"project/{script}", "set_up", "and_work")
     else:
         command("python", f"project/{script}", "set_up")
-        worker = start("python", f"project/{script}", "rowq_worker", how)
+        worker = start("python", f"project/{script}", "rowq_worker", "--workers=1", how)
         eventually(Path("report").read_text)
         if how == "--reload":
             worker.terminate()
@@ -187,6 +167,6 @@ async def stop():
     print("stop")
 """)
     app.external("task").push()
-    said = command("python", "work.py", "--drain", "--processes", 2)
+    said = command("python", "work.py", "--drain", "--workers", 1)
     assert said.startswith("start") and said.strip().endswith("stop")
-    assert [said.count(word) for word in ("start", "task", "stop")] == [2, 1, 2]
+    assert [said.count(word) for word in ("start", "task", "stop")] == [1, 1, 1]

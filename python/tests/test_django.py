@@ -12,11 +12,12 @@ import pytest
 from conftest import SOON, command, mysql_arguments, on, postgres_arguments
 
 TESTS = Path(__file__).parent
+IMMEDIATE = {"OPTIONS": {"transaction_mode": "IMMEDIATE"}}
 
 
 def django_database(server, url):
     if server == "sqlite":
-        return {"ENGINE": "django.db.backends.sqlite3", "NAME": "odd %41? name.db"}
+        return {"ENGINE": "django.db.backends.sqlite3", "NAME": "odd %41? name.db"} | IMMEDIATE
     given = postgres_arguments(url) if server == "postgres" else mysql_arguments(url)
     return {
         "ENGINE": f"django.db.backends.{'postgresql' if server == 'postgres' else 'mysql'}",
@@ -100,7 +101,7 @@ def test_the_options_of_connections_reach_the_migration_the_worker_and_the_cli(u
     Path("token").write_text(urlsplit(url).password or "unused")
     options = {"PASSWORD_COMMAND": "touch asked; cat token", "POOL_SIZE": 3}
     configure(f"TASKS['default']['OPTIONS'] = {options}")
-    for arguments in ("migrate", "rowq_worker --drain", "rowq stats"):
+    for arguments in ("migrate", "rowq_worker --drain --workers=1", "rowq stats"):
         manage(*arguments.split())
         Path("asked").unlink()
     configure("TASKS['default']['OPTIONS']['ON_CONNECT'] = ['SELECT 1', 'SET ROLE nobody']")
@@ -121,6 +122,8 @@ def test_steps_commit_one_by_one_and_not_in_one_transaction():
 
 
 def test_tasks_that_read_and_then_write_do_not_find_sqlite_locked():
+    configure("del DB['OPTIONS']")
+    assert "W004" in manage("check", "--fail-level=WARNING", status=1)
     play("contend_for_sqlite")
 
 
@@ -142,3 +145,9 @@ def test_the_migration_upgrades_an_older_database():
         old.executescript((TESTS.parents[1] / "tests/cli/data/version_0_11.sql").read_text())
     manage("migrate", "rowq")
     assert "overridden" in command("rowq", "limit")
+
+
+@on("sqlite", "postgres")
+def test_tests_without_migrations_have_the_tables(server):
+    name_the_test_database(server)
+    command("pytest", "--ds=shop.settings", "--no-migrations", "shop/tests.py")

@@ -15,6 +15,9 @@ from conftest import (
 )
 
 EXAMPLES = Path(__file__).parent.with_name("examples")
+GUIDES = sorted(
+    f"{folder}/{path.name}" for folder in ("guides", "recipes") for path in EXAMPLES.glob(f"{folder}/*.py")
+)
 
 
 def test_the_tutorial(start, monkeypatch):
@@ -25,12 +28,12 @@ def test_the_tutorial(start, monkeypatch):
     eventually(lambda: "ZeroDivisionError" in command("rowq", "ls", "--state", "dead"))
 
 
-@pytest.mark.parametrize("name", sorted(path.name for path in EXAMPLES.glob("guides/*.py")))
+@pytest.mark.parametrize("name", GUIDES)
 def test_an_example_of_the_guides(name, url, monkeypatch):
     """Each runs on SQLite in an empty folder, and checks its own result."""
     monkeypatch.delenv("ROWQ_DB")
-    shutil.copy(EXAMPLES / "guides" / name, ".")
-    command("python", name)
+    shutil.copy(EXAMPLES / name, ".")
+    command("python", Path(name).name)
 
 
 def test_fastapi(url):

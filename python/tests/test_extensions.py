@@ -7,7 +7,6 @@ import graphlib
 import importlib.util
 import runpy
 import sqlite3
-import threading
 from pathlib import Path
 from uuid import UUID, uuid4
 
@@ -17,7 +16,7 @@ from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 
 import rowq
-from conftest import SOON, drain, eventually, on
+from conftest import drain, eventually, on
 from rowq.opentelemetry import instrument
 
 
@@ -125,7 +124,7 @@ def test_death_hooks_run_for_jobs_that_another_service_has_ended(app):
 
 
 def test_a_death_hook_is_retried_and_passes_the_dead_job_of_a_strict_order(app):
-    app.queue("default", order="queue", backoff=(0, 0))
+    app.queue("default", order="queue")
     calls = []
 
     @app.on_death
@@ -134,27 +133,9 @@ def test_a_death_hook_is_retried_and_passes_the_dead_job_of_a_strict_order(app):
         assert len(calls) == 2
 
     job = app.task(lambda: 1 / 0, max_attempts=1).push()
-    with rowq.Worker(app):
+    with rowq.Worker(app, rowq.WorkerOptions(backoff=(0, 0))):
         eventually(lambda: len(calls) == 2)
     assert calls == [(job.id, 1, True)] * 2
-
-
-def test_a_hook_that_outlasts_its_worker_is_called_by_the_next(app):
-    calls, release = [], threading.Event()
-
-    def slow(event):
-        calls.append(event.arguments)
-        if len(calls) == 1:
-            release.wait(SOON)
-
-    @app.task(on_success=slow)
-    def work(number): ...
-
-    app.push_many([work.prepare(1), work.prepare(2)])
-    drain(app, grace=0.1, workers=1)
-    release.set()
-    drain(app, workers=1)
-    assert calls == [{"number": 1}, {"number": 1}, {"number": 2}]
 
 
 def test_death_by_a_crash_or_an_ignored_timeout(app, start):
@@ -173,7 +154,7 @@ def work(how):
             time.sleep(60)
     os._exit(9)
 """)
-    start("rowq-worker", "fatal", "--lease", "1s", "--stuck-after", "200ms")
+    start("rowq-worker", "fatal", "--workers", 1, "--kill-after", "200ms")
     for file in Path("crash"), Path("hang"):
         app.external("fatal.work").push(how=file.name)
         eventually(file.exists)

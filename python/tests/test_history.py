@@ -147,7 +147,7 @@ def send():
     logging.getLogger("shop.mail").warning("hunter2")
 """)
     job = app.external("mail.send").push()
-    assert start("rowq-worker", "mail", "--drain").wait(SOON) == 0
+    assert start("rowq-worker", "mail", "--workers", 1, "--drain").wait(SOON) == 0
     assert job.runs()[0].log == ""
 
 
@@ -163,7 +163,7 @@ def configure(): logging.getLogger({logger!r}).addHandler(logging.FileHandler("m
 def send(): logging.getLogger("shop.mail").warning("hunter2")
 """)
     job = app.external("mail.send").push()
-    assert start("rowq-worker", "mail", "--drain").wait(SOON) == 0
+    assert start("rowq-worker", "mail", "--workers", 1, "--drain").wait(SOON) == 0
     assert "hunter2" in Path("masked").read_text()
     assert job.runs()[0].log == ""
 
@@ -191,7 +191,12 @@ def test_a_worker_without_log_settings_keeps_info_and_prints_the_id(app, start, 
         "import logging, rowq\napp = rowq.App()\n@app.task\ndef send(): logging.info('sent')"
     )
     job = app.external("mail.send").push()
-    assert start("rowq-worker", "mail", "--drain", "--log-format", log_format).wait(SOON) == 0
+    assert (
+        start("rowq-worker", "mail", "--workers", 1, "--drain", "--log-format", log_format).wait(
+            SOON
+        )
+        == 0
+    )
     (line,) = (line for line in Path("log").read_text().splitlines() if "sent" in line)
     assert json.loads(line)["id"] == 1 if log_format == "json" else "[job 1]: sent" in line
     assert "INFO root: sent" in command("rowq", "history", job.id)

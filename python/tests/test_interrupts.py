@@ -1,152 +1,100 @@
-"""A `def` that has to stop gets an exception: once, in its own code, and also while it waits."""
+"""How tasks are stopped: by a signal in their own process, by cancellation, or only on request."""
 
+import ast
 import asyncio
 import contextlib
-import logging
-import os
-import queue
-import random
-import signal
-import socket
 import sqlite3
-import subprocess
 import sys
 import threading
-import time
-import traceback
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from time import sleep
 
-import psycopg
 import pytest
-from asgiref.sync import async_to_sync
 
 import rowq
-from conftest import SOON, drain, eventually, is_gone, on
+from conftest import SOON, drain, eventually, is_gone, on, runs
 
 
-def forever(action):
-    while True:
-        with contextlib.suppress(Exception):
-            action()
+@pytest.mark.parametrize("how", ["read", "sleep", "backtrack", "program", "step", "log", "loop"])
+def test_a_timeout_raises_on_the_main_thread_and_replaces_the_process(work, push, how):
+    job, later = push("times_out", how=how), push("note", name="later")
+    assert work("--workers", 1, "--drain", "--kill-after", "1h").wait(SOON) == 0
+    assert "timed out" in job.status().error and later.status().state == "done"
+    [(_, interrupted, _)], [(_, successor, _)] = runs("cleaned"), runs("later")
+    assert interrupted != successor
+    assert [name for name, *_ in runs("failed")] == ["failed:TimeoutError"]
+    assert all(is_gone(name.removeprefix("child:")) for name, *_ in runs("child:"))
 
 
-def test_a_timeout_ends_what_a_thread_does_and_lets_it_clean_up(app):
-    elsewhere, (ours, theirs) = app.external("other", queue="other"), socket.socketpair()
-    log = logging.Logger("busy")
-    log.addHandler(handler := logging.FileHandler("/dev/null"))
-    ways = {
-        "compute": lambda: forever(int),
-        "sleep": lambda: sleep(600),
-        "queue": queue.Queue().get,
-        "socket": ours.makefile("rb").readline,
-        "program": lambda: subprocess.check_output("sleep 600 & echo $! > pid; wait", shell=True),
-        "step": lambda: rowq.current_job().step("s", sleep, 600),
-        "result": lambda: elsewhere.using(keep_result=True).push().result(),
-        "push": lambda: forever(elsewhere.push),
-        "log": lambda: forever(lambda: log.warning("busy")),
-    }
-    cleaned, deaths = [], []
-
-    @app.task(timeout=0.5, max_attempts=1, on_failure=deaths.append)
-    def task(way):
-        try:
-            ways[way]()
-        except rowq.TimedOut:
-            sleep(0.2)  # long enough for a second exception
-            cleaned.append(way)
-            raise
-
-    app.push_many(map(task.prepare, ways))
-    with ours, theirs, contextlib.closing(handler):
-        drain(app, workers=len(ways))
-    assert sorted(cleaned) == sorted(ways)
-    assert [type(one.exception) for one in deaths] == [TimeoutError] * len(ways)
-    assert all(is_gone(one.read_text().strip()) for one in Path().glob("pid"))
-
-
-@pytest.mark.filterwarnings("ignore:.*multi-threaded:DeprecationWarning")
-def test_a_signal_ends_the_sleep_of_a_tasks_forked_child(app):
-    statuses = []
-
-    @app.task(timeout=3 * SOON, max_attempts=1)
-    def task():
-        if (child := os.fork()) == 0:
-            began = time.monotonic()
-            signal.signal(signal.SIGALRM, lambda *_: os._exit(time.monotonic() - began >= SOON / 2))
-            signal.setitimer(signal.ITIMER_REAL, 0.2)
-            sleep(SOON / 2)
-            os._exit(2)
-        statuses.append(os.waitpid(child, 0)[1])
-
-    task.push()
-    drain(app, workers=2)
-    assert statuses == [0]
+@pytest.mark.parametrize("count", [10, pytest.param(500, marks=pytest.mark.slow)])
+def test_timeouts_inside_a_connection_pool_block_no_other_task(app, work, count):
+    pair = [app.external(kind).prepare() for kind in ("exhaust_pool", "use_pool")]
+    app.push_many(pair * count)
+    assert work("--workers", 2, "--drain").wait(10 * SOON) == 0
+    assert [attempt for *_, attempt in runs("pool")] == [1] * count
 
 
 @on("postgres")
-def test_a_timeout_cancels_a_query_and_leaves_its_connection_usable(app, url):
-    with psycopg.connect(url, autocommit=True) as connection:
-
-        @app.task(timeout=0.5, max_attempts=1)
-        def task():
-            connection.execute("SELECT pg_sleep(600)")
-
-        task.push()
-        drain(app)
-        assert connection.execute("SELECT 7 FROM pg_sleep(0.3)").fetchone()[0] == 7
-
-
-def train():
-    """Like scikit-learn, takes a KeyboardInterrupt for the wish to stop early."""
-    with contextlib.suppress(KeyboardInterrupt):
-        sleep(600)
-    return "half done"
-
-
-async def atrain():
-    with contextlib.suppress(asyncio.CancelledError):
-        await asyncio.sleep(600)
-    return "half done"
-
-
-def train_and_check():
-    with contextlib.suppress(rowq.Interrupted):
-        forever(rowq.current_job().raise_if_stop_requested)
-    return "half done"
+def test_a_timeout_cancels_a_query(work, push):
+    job = push("times_out", how="query")
+    assert work("--workers", 1, "--drain", "--kill-after", "1h").wait(SOON) == 0
+    assert runs("cleaned") and job.status().state == "dead"
 
 
 @pytest.mark.parametrize("cause", ["timeout", "cancel", "shutdown"])
-@pytest.mark.parametrize("how", ["def", "async", "check", "middleware"])
-def test_a_task_that_swallows_its_interruption_does_not_succeed(app, how, cause):
-    started, seen = threading.Event(), []
-
-    @app.run_middleware
-    @contextlib.contextmanager
-    def middleware(job):
-        started.set()
-        try:
-            yield
-        except rowq.Interrupted:
-            seen.append("interrupted")
-            if how != "middleware":
-                raise
-
-    function = {"def": train, "async": atrain, "check": train_and_check}.get(how)
-    timeout = {"timeout": 0.2} if cause == "timeout" else {}
-    job = app.task(function or (lambda: sleep(600)), max_attempts=1, **timeout).push()
-    with rowq.Worker(app, rowq.WorkerOptions(grace=0)):
-        assert started.wait(SOON)
-        if cause == "cancel":
-            job.cancel()
-        if cause != "shutdown":
-            eventually(job.runs)
-    outcome = {"timeout": "dead", "cancel": "cancelled", "shutdown": "interrupted"}[cause]
-    assert {run.outcome for run in eventually(job.runs)} == {outcome}
-    assert seen == ["interrupted"]
+@pytest.mark.parametrize("how", ["def", "async", "check"])
+def test_a_task_that_swallows_its_interruption_does_not_succeed(work, push, how, cause):
+    job = push("swallow_async" if how == "async" else "swallow", how=how)
+    timeout = ["--timeout", 1] * (cause == "timeout")
+    worker = work("--workers", 1, "--grace", 0, "--kill-after", "1h", *timeout)
+    eventually(runs)
+    if cause == "cancel":
+        job.cancel()
     if cause == "shutdown":
-        assert (job.show().state, job.show().attempt) == ("due", 1)
+        worker.terminate()
+    outcome = {"timeout": "dead", "cancel": "cancelled", "shutdown": "interrupted"}[cause]
+    assert [run.outcome for run in eventually(job.runs)] == [outcome]
+    assert runs("swallowed")
+
+
+@pytest.mark.parametrize("kind", ["swallow_in_step", "swallow_in_async_step"])
+def test_a_step_that_swallows_its_interruption_stores_no_value(work, push, kind):
+    work("--workers", 1, "--timeout", 2, "--backoff", "0..0")
+    assert push(kind).result(SOON) == "done"
+
+
+def test_parallel_steps_are_only_asked_to_stop_and_keep_their_values(work, push):
+    work("--workers", 1, "--timeout", 1, "--backoff", "0..0", "--kill-after", "1h")
+    push("charge_in_parallel").result(SOON)
+    assert len(runs("charged")) == 2
+
+
+def test_a_task_that_ignores_its_interruption_is_killed(work, push):
+    job = push("hang")
+    work("--workers", 1, "--kill-after", 0.2)
+    eventually(lambda: runs("died:hang"))
+    assert "timed out" in job.status().error
+    assert all(is_gone(name.removeprefix("child:")) for name, *_ in runs("child:"))
+
+
+def test_a_thread_that_does_not_stop_costs_its_neighbours_no_attempt(work, push):
+    neighbour = push("wait_once")
+    work("--workers", 2, "--threads", 2, "--kill-after", 0.2)
+    eventually(runs)
+    push("hang")
+    eventually(lambda: len(runs("once")) == 2)
+    Path("go").touch()
+    neighbour.result(SOON)
+
+
+def test_a_cancelled_coroutine_keeps_its_process(work, push):
+    jobs = push("wait_async", name="a"), push("wait_async", name="b")
+    work("--workers", 2)
+    eventually(lambda: len(runs()) == 2)
+    jobs[0].cancel()
+    eventually(jobs[0].runs)
+    push("wait_async", name="c")
+    eventually(lambda: runs("c")[1:])  # after "cleanup"
+    assert len({process for _, process, _ in runs()}) == 1
 
 
 def test_a_coroutine_that_swallows_the_loss_of_its_claim_does_not_succeed(app, url):
@@ -161,7 +109,12 @@ def test_a_coroutine_that_swallows_the_loss_of_its_claim_does_not_succeed(app, u
         finally:
             seen.append(type(sys.exception()))
 
-    app.task(atrain).push()
+    @app.task
+    async def train():
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.sleep(600)
+
+    train.push()
     with rowq.Worker(app, rowq.WorkerOptions(lease=1)):
         assert started.wait(SOON)
         with (
@@ -170,44 +123,6 @@ def test_a_coroutine_that_swallows_the_loss_of_its_claim_does_not_succeed(app, u
         ):
             other.execute("DELETE FROM rowq_jobs")
         assert eventually(lambda: seen) == [rowq.Interrupted]
-
-
-@pytest.mark.parametrize("function", [train, atrain, train_and_check])
-def test_a_step_that_swallows_its_interruption_stores_no_value(app, function):
-    def plain():
-        job = rowq.current_job()
-        return job.step("train", function if job.attempt == 1 else lambda: "done")
-
-    async def coroutine():
-        job = rowq.current_job()
-        return await job.astep("train", function if job.attempt == 1 else lambda: "done")
-
-    task = coroutine if function is atrain else plain
-    job = app.task(task, timeout=2, backoff=(0, 0), keep_result=True).push()
-    drain(app)
-    assert job.result(0) == "done"
-
-
-def test_a_step_on_another_thread_keeps_its_value_when_the_task_is_interrupted(app):
-    def charge():
-        charged.append("card")
-        eventually(interrupted.is_set)
-
-    @app.task(timeout=2, backoff=(0, 0), keep_result=True)
-    def delegates():
-        job = rowq.current_job()
-        step = pool.submit(job.step, "charge", charge)
-        try:
-            sleep(600 if job.attempt == 1 else 0)
-        finally:
-            interrupted.set()
-        step.result()
-
-    charged, interrupted = [], threading.Event()
-    delegates.push()
-    with ThreadPoolExecutor() as pool:
-        drain(app)
-    assert charged == ["card"]
 
 
 def test_a_task_that_only_asks_whether_to_stop_may_still_succeed(app):
@@ -225,100 +140,46 @@ def test_a_task_that_only_asks_whether_to_stop_may_still_succeed(app):
     assert job.result(SOON) == "enough"
 
 
-def test_a_cancellation_and_the_end_of_the_grace_period_interrupt_a_thread(app):
-    started = threading.Semaphore(0)
-
-    @app.task(max_attempts=1)
+def test_an_embedded_thread_keeps_its_job_beyond_its_timeout(app, caplog):
+    @app.task(timeout=0.01, keep_result=True)
     def task():
-        try:
-            started.release()
-            sleep(600)
-        except rowq.Interrupted as error:
-            raise RuntimeError("aborted") from error
-
-    cancelled, stopped = task.push(), task.push()
-    with rowq.Worker(app, rowq.WorkerOptions(grace=0)) as worker:
-        assert started.acquire(timeout=SOON) and started.acquire(timeout=SOON)
-        cancelled.cancel()
-        eventually(lambda: cancelled.show().state == "cancelled")
-    assert worker.wait(SOON)
-    assert (stopped.show().state, stopped.show().attempt) == ("due", 1)
-
-
-@pytest.mark.parametrize("count", [100, pytest.param(3_000, marks=pytest.mark.slow)])
-def test_the_exception_reaches_neither_middleware_nor_the_next_job(app, count):
-    left, dead, misplaced = [], [], []
-
-    @app.run_middleware
-    @contextlib.contextmanager
-    def middleware(job):
-        try:
-            yield
-        except rowq.TimedOut:
-            if "in _boundary" not in (trace := traceback.format_exc(chain=False)):
-                misplaced.append(trace)
-        finally:
-            sleep(0.02)
-            left.append(job.id)
-
-    @app.task(timeout=0.01, max_attempts=1)
-    def late():
-        silent.settimeout(random.uniform(0.005, 0.1))
-        silent.recv(1)  # raises, which leaves rowq's exception pending
-
-    healthy = app.task(lambda: sleep(0.01), max_attempts=1, on_death=dead.append)
-    app.push_many([late.prepare(), healthy.prepare()] * count)
-    with socket.socket(type=socket.SOCK_DGRAM) as silent:
-        drain(app, workers=32)
-    assert (len(left), dead, misplaced) == (2 * count, [], [])
-
-
-def test_sleep_is_unchanged_for_a_task_in_time(app):
-    @app.task(keep_result=True, max_attempts=1)
-    def task():
-        for invalid in (-1, "1", float("nan"), 10**400):
-            with pytest.raises((ValueError, TypeError, OverflowError)):
-                sleep(invalid)
-        start = time.monotonic()
-        sleep(0.15)
-        return time.monotonic() - start
+        eventually(lambda: "keeps its worker" in caplog.text)
+        return rowq.current_job().attempt
 
     job = task.push()
     drain(app)
-    assert job.result(0) >= 0.15
+    assert job.result(0) == 1
 
 
-@pytest.mark.parametrize("how", ["future", "map", "async_to_sync"])
-def test_a_retry_does_not_run_beside_the_work_that_its_task_waited_for(app, how):
-    events, retried = [], threading.Event()
-
-    def work(job):
-        eventually(lambda: job.stop_requested)
-        retried.wait(1)  # the time in which a wrong retry would start
-        events.append("ended")
-
-    @app.task(timeout=0.1, backoff=(0, 0))
-    def delegate():
-        if (job := rowq.current_job()).attempt > 1:
-            events.append("retried")
-            return retried.set()
-        if how == "async_to_sync":
-            async_to_sync(asyncio.to_thread)(work, job)
-        else:
-            pool.submit(work, job).result() if how == "future" else list(pool.map(work, [job]))
-        raise TimeoutError
-
-    delegate.push()
-    with ThreadPoolExecutor() as pool:
-        drain(app)
-    assert events[:2] == ["ended", "retried"]
-
-
-def test_a_def_is_interrupted_in_its_own_event_loop(app):
-    @app.task(timeout=0.2, max_attempts=1)
-    def wait():
-        asyncio.run(asyncio.sleep(600))
-
-    job = wait.push()
-    drain(app)
-    assert job.show().state == "dead"
+def test_the_package_leaves_the_interpreter_alone():
+    """It may neither assign to nor read a private name of a standard module, nor use these."""
+    forbidden = {"ctypes", "f_back", "f_locals", "settrace", "setprofile", "walk_stack"}
+    root = Path(__file__).parents[1]
+    for file in (root / "rowq").rglob("*.py"):
+        nodes = [*ast.walk(ast.parse(file.read_text()))]
+        imported = [
+            (one.name, one.asname)
+            for node in nodes
+            if isinstance(node, ast.Import)
+            for one in node.names
+        ]
+        standard = {
+            alias or name.partition(".")[0]
+            for name, alias in imported
+            if name.partition(".")[0] in sys.stdlib_module_names
+        }
+        assert not standard & forbidden, file
+        for node in nodes:
+            if isinstance(node, ast.ImportFrom) and node.module in sys.stdlib_module_names:
+                assert node.level or not any(one.name[0] == "_" for one in node.names), file
+            if not isinstance(node, ast.Attribute):
+                continue
+            place = f"{file}:{node.lineno}"
+            assert node.attr not in forbidden, place
+            if ast.unparse(node).partition(".")[0] in standard:
+                is_private = node.attr.startswith("_") and not node.attr.endswith("__")
+                assert not is_private or ast.unparse(node) == "os._exit", place  # it is documented
+                assert isinstance(node.ctx, ast.Load), place
+    for file in (root / "native").iterdir():
+        for name in ("SetAsyncExc", "_current_frames", "ml_meth", "_Py"):
+            assert name not in file.read_text(), file

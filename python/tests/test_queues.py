@@ -66,8 +66,8 @@ def test_weights(app):
 
 
 def test_retention(app):
-    app.queue("default", keep_dead=0.001, max_attempts=1)
-    job = app.task(lambda: 1 / 0, kind="fail").push()
+    app.queue("default", keep_dead=0.001)
+    job = app.task(lambda: 1 / 0, kind="fail", max_attempts=1).push()
     drain(app)
     with rowq.Worker(app):
         eventually(lambda: job.show() is None)
@@ -97,6 +97,8 @@ def test_listing_cancelling_and_redriving(app):
         lambda app: app.jobs.list(state="failed"),
         lambda app: app.queue("q", order="fifo"),
         lambda app: app.queue("q", weight=0),
+        lambda app: app.queue("q", max_attempts=3),
+        lambda app: app.jobs.list(cursor="page 2"),
         lambda app: app.limit("q"),
         lambda app: app.limit("q", rate="fast"),
         lambda app: app.limit("q", concurrency=1, burst=5),
@@ -105,3 +107,12 @@ def test_listing_cancelling_and_redriving(app):
 def test_mistakes(app, mistake):
     with pytest.raises(rowq.ConfigError):
         mistake(app)
+
+
+def test_paging(app):
+    task = app.task(lambda: None, kind="new", aliases=["old"])
+    pushed = app.push_many([task.prepare()] * 3 + [app.external("old").prepare()] * 4)
+    pages = [app.jobs.list(kind=task, limit=2)]
+    while cursor := pages[-1].next_cursor:
+        pages.append(app.jobs.list(kind=task, limit=2, cursor=cursor))
+    assert [job.id for page in pages for job in page] == [job.id for job in pushed]

@@ -232,3 +232,40 @@ def test_time_passes_in_a_database_that_was_made_from_another_test_database(app,
             job = task.using(delay=3_600).push()
             queue.run(timeout=SOON)
             job.result(0)
+
+
+def test_an_eager_queue_runs_each_job_at_its_push(app, rowq_queue):
+    (note, ran), queue = recording_task(app), rowq_queue(app, eager=True)
+    app.task(lambda: note.push("child"), kind="parent")
+    failing = app.task(lambda: 1 / 0, kind="failing", max_attempts=1)
+    note.using(delay=60).push("later")
+    app.tasks["parent"].push()
+    assert ran == ["child"]
+    with pytest.raises(ZeroDivisionError):
+        failing.push()
+    queue.run()
+    assert ran == ["child", "later"]
+
+
+def test_a_task_with_steps_can_be_called_directly(app):
+    @app.task
+    def flow(waits):
+        job = rowq.current_job()
+        if waits:
+            job.wait_for_event("go")
+        both = job.parallel("both", {"a": lambda: (1,), "b": lambda: 1 / 0})
+        return [job.step("one", int, "7"), both[0].get(), both[1].failure.code]
+
+    @app.task
+    async def coroutine():
+        return await rowq.current_job().astep("one", asyncio.sleep, 0, 7)
+
+    assert flow(False) == [7, [1], "ZeroDivisionError"] and asyncio.run(coroutine()) == 7
+    with pytest.raises(rowq.ConfigError, match="TestQueue"):
+        flow(True)
+
+
+def test_errors_give_advice_for_python(url):
+    with pytest.raises(rowq.Error, match=r"using\(partition_key") as raised:
+        rowq.App(order="key").external("kind").push()
+    assert "::" not in str(raised.value)

@@ -123,8 +123,7 @@ class DeclaredWorkerOptions:
         "../../../python/rowq/_option_types.py",
         fmt::format(
             source, python_fields({connection}), python_fields({kind}),
-            python_fields({subscription, kind}),
-            python_fields({worker, subscription, kind}, " = None")));
+            python_fields({subscription}), python_fields({worker, subscription, kind}, " = None")));
 }
 
 }} // namespace rowq::test

@@ -37,6 +37,8 @@ class Protocol(ResidentTest):
             "outcome = {}": '"outcome" must be',
             "outcome = {'outcome': 'snooze'}": '"delay" must be',
             "connection.shutdown(2); time.sleep(600)": "closed its connection",
+            "call('parents'); outcome = {'outcome': 'interrupted'}": "has failed",
+            "call('halt')": "stopped unasked",
             "os._exit(0)": "exited with status 0",
         }
         jobs = {self.push("a", code): error for code, error in mistakes.items()}
@@ -56,6 +58,8 @@ class Protocol(ResidentTest):
     def test_a_bad_hello_stops_the_start(self):
         for hello, error in ({"version": 2}, "version 1"), ({"kinds": "a"}, "array of strings"):
             self.assertIn(error, self.rowq("work", "--resident", "--exec", saying(**hello), status=1))
+        outside = f"{sys.executable} -c 'import os, subprocess; subprocess.run(os.sys.argv[1], shell=True, start_new_session=True)'"
+        self.assertIn("another session", self.rowq("work", "--resident", "--exec", f"{outside} '{self.command}'", status=1))
         self.assertIn("spelling", self.rowq("work", "--resident", "--exec", saying(kinds=["a"]), "--kind", "b", status=2))
 
     def test_an_invalid_call_is_only_refused(self):
@@ -217,6 +221,20 @@ kind = [{{ name = "a", aliases = ["old"], max_attempts = 1, on_death = "mourn" }
         self.push("old", "note(message['handler'] + ':' + message['kind']); outcome = {'outcome': 'drop' if message['kind'] == 'mourn' else 'retry'}")
         self.start("--config", "rowq.toml")
         self.assertEqual({self.noted("other"), self.noted("a:old"), self.noted("mourn:mourn")}, {self.noted("start")})
+
+    def test_a_command_that_stops_working_holds_up_no_other_kind(self):
+        (self.folder / "rowq.toml").write_text(f"""
+[[subscription]]
+table = "{self.table}"
+kind = [{{ name = "a", exec = "{self.command}", resident = true }}, {{ name = "b", exec = "true" }}]
+""")
+        self.start("--config", "rowq.toml")
+        self.result(self.push("b"))
+        (self.folder / "broken").touch()
+        self.kill(self.noted("start"))
+        waiting = self.push("a", "pass")
+        self.result(self.push("b"))
+        self.assertEqual(self.outcomes(waiting)[0], ("snoozed", 1))
 
     def test_options_that_do_not_fit_are_refused(self):
         self.assertIn("--resident", self.rowq("work", "--exec", "true", "--max-jobs", 1, status=2))

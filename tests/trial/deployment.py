@@ -81,7 +81,7 @@ class Instance:
             case "web":
                 return "jobs_publisher", [sys.executable, "-m", "shop.serve", str(self._port)]
             case "python":  # declaring limits and schedules takes the operator's privileges
-                worker = [sys.executable, "-m", "django", "rowq_worker", "--processes", "4"]
+                worker = [sys.executable, "-m", "django", "rowq_worker", "--workers", "32", "--threads", "8"]
                 return "jobs_operator", [*worker, "--queue", "orders", "--queue", "mail", *listen]
             case "cpp":
                 ledger = database.BUILD / "library/ledger/ledger"

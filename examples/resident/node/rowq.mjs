@@ -3,6 +3,7 @@
 // Copy this file into your project. It needs Node.js 18, and its comments give TypeScript the types.
 // docs/reference/handler-protocol.md describes the messages and their options.
 import net from "node:net";
+import { inspect } from "node:util";
 
 /** @typedef {number | string} Duration Milliseconds, or text such as "5m". */
 /** @typedef {string | Uint8Array} Bytes */
@@ -21,9 +22,13 @@ export class Outcome extends Error {
     /**
      * @param {"retry_after" | "snooze" | "dead_letter" | "drop"} outcome
      * @param {{delay?: Duration, message?: string}} [options] The first two outcomes need a delay.
+     *     In a step, the last two make the step fail for good.
      */
     constructor(outcome, { delay, message = outcome } = {}) {
         super(message);
+        const needsDelay = outcome === "retry_after" || outcome === "snooze";
+        const isValid = typeof delay === "number" ? delay >= 0 && delay < 3e12 : /^\d+(\.\d+)?(ms|[smhd])$/.test(delay ?? "");
+        if (needsDelay && !isValid) throw new TypeError(`${outcome} needs a delay, such as 500 or "5m"`);
         this.outcome = outcome;
         this.delay = delay;
     }
@@ -51,6 +56,7 @@ export class RowqError extends Error {
 /** One attempt at a job. Await each step or wait before you begin the next. */
 export class Job {
     #worker;
+    #isInCall = false;
 
     /** @param {Worker} worker @param {any} message @param {AbortSignal} signal */
     constructor(worker, message, signal) {
@@ -62,7 +68,7 @@ export class Job {
         /** @type {string | undefined} */ this.partitionKey = message.partition_key;
         /** @type {string} A JSON object. */ this.headers = message.headers;
         /** @type {Buffer} */ this.payload = readBytes(message, "payload") ?? Buffer.alloc(0);
-        /** Aborts when the job has to stop. Throw then, because returning completes the job. */
+        /** Aborts when the job has to stop, or has ended. Throw then, because returning completes the job. */
         this.signal = signal;
     }
 
@@ -73,12 +79,12 @@ export class Job {
 
     /** Adds a line to this run's log in the history. @param {string} text */
     log(text) {
-        this.#worker.sendFor(this, { type: "log", text });
+        this.#worker.sendFor(this, { type: "log", text: String(text) });
     }
 
     /** @param {number} fraction From 0 to 1. */
     progress(fraction, message = "") {
-        this.#worker.sendFor(this, { type: "progress", fraction, message });
+        this.#worker.sendFor(this, { type: "progress", fraction: Number(fraction), message: String(message) });
     }
 
     /** Makes any call of the protocol, and returns its reply. @param {string} type @returns {Promise<any>} */
@@ -92,7 +98,7 @@ export class Job {
      * @returns {Promise<T>}
      */
     async step(name, work, options = {}) {
-        const [result] = await this.#worker.keepOpen(this.#attempt({ ...options, name }, [work]));
+        const [result] = await this.#inSequence(() => this.#attempt({ ...options, name }, [work]));
         if (result instanceof StepFailed) throw result;
         return result;
     }
@@ -104,27 +110,37 @@ export class Job {
      */
     parallel(name, steps, options = {}) {
         const call = { concurrency: 8, ...options, name, parallel: Object.keys(steps) };
-        return this.#worker.keepOpen(this.#attempt(call, Object.values(steps)));
+        return this.#inSequence(() => this.#attempt(call, Object.values(steps)));
     }
 
     /** @param {string} name @param {Duration} duration */
     async sleep(name, duration) {
-        await this.call("sleep", { name, duration });
+        await this.#wait("sleep", { name, duration });
     }
 
     /** Returns undefined after the timeout. @param {string} name @param {Duration} [timeout] */
     async waitForEvent(name, timeout) {
-        return readBytes(await this.call("wait_for_event", { name, timeout }), "value");
+        return readBytes(await this.#wait("wait_for_event", { name, timeout }), "value");
     }
 
     /** Returns undefined after the timeout. @param {string} name @param {Duration} [timeout] */
     async waitForSignal(name, timeout) {
-        return readBytes(await this.call("wait_for_signal", { name, timeout }), "value");
+        return readBytes(await this.#wait("wait_for_signal", { name, timeout }), "value");
+    }
+
+    /**
+     * Waits for the first of several things. Returns undefined after the timeout.
+     * @param {string} name @param {{events?: string[], signals?: string[], jobs?: string[], timeout?: Duration}} targets
+     * @returns {Promise<{winner: "event" | "signal" | "job", name: string, value?: Buffer} | undefined>}
+     */
+    async waitForAny(name, targets) {
+        const reply = await this.#wait("wait_for_any", { ...targets, name });
+        return reply.timed_out ? undefined : { winner: reply.winner, name: reply.name, value: readBytes(reply, "value") };
     }
 
     /** The jobs need `keep_result`. @param {string[]} jobs @returns {Promise<JobResult[]>} */
     async waitForJobs(jobs) {
-        return (await this.call("wait_for_jobs", { jobs })).results.map(readResult);
+        return (await this.#wait("wait_for_jobs", { jobs })).results.map(readResult);
     }
 
     /** @returns {Promise<JobResult[]>} */
@@ -138,7 +154,8 @@ export class Job {
      */
     async push(jobs, options = {}) {
         const encoded = jobs.map(({ payload, ...rest }) => ({ ...rest, ...writeBytes("payload", payload) }));
-        const reply = await this.call("push", { ...options, jobs: encoded });
+        const call = { ...options, jobs: encoded };
+        const reply = await (options.step ? this.#wait("push", call) : this.call("push", call));
         if (reply.failure) throw readFailure(reply.failure);
         return reply.ids;
     }
@@ -151,6 +168,27 @@ export class Job {
     /** @param {string} job @param {string} name @param {Bytes} [value] */
     async sendSignal(job, name, value = "") {
         await this.call("send_signal", { job, name, ...writeBytes("value", value) });
+    }
+
+    /** @param {string} type @param {object} members */
+    #wait(type, members) {
+        return this.#inSequence(() => this.call(type, members));
+    }
+
+    /** rowq gets calls one by one, so it cannot see that two have begun together, as in Promise.race().
+     * @template T @param {() => Promise<T>} call */
+    async #inSequence(call) {
+        if (this.#isInCall) {
+            const error = "a step or a wait has begun during another: await each, or use parallel() or waitForAny()";
+            await this.call("halt", { error, dead: true });
+            throw new RowqError("job_failure", error);
+        }
+        this.#isInCall = true;
+        try {
+            return await this.#worker.keepOpen(call());
+        } finally {
+            this.#isInCall = false;
+        }
     }
 
     /** Each reply names the steps to attempt next, and the last has the results.
@@ -183,7 +221,7 @@ export class Job {
  */
 export async function work(handlers, { onExit } = {}) {
     const path = process.env.ROWQ_WORKER_SOCKET;
-    if (!path) throw new Error("run this program with: rowq work --exec 'node FILE' --resident");
+    if (!path || !process.env.ROWQ_WORKERS) throw new Error("run this program with: rowq work --exec 'node FILE' --resident");
     const workers = Array.from({ length: Number(process.env.ROWQ_WORKERS) }, () => new Worker(path, handlers));
     await Promise.all(workers.map((worker) => worker.closed));
     await onExit?.();
@@ -219,7 +257,7 @@ class Worker {
 
     /** @param {Job} job @param {object} message */
     async call(job, message) {
-        if (job !== this.#job) throw new RowqError("closed", "the job has ended: await its calls in its handler");
+        if (job !== this.#job) throw new RowqError("closed", `job ${job.id} (${job.kind}) has ended: await its calls in its handler`);
         this.#send(message);
         return this.keepOpen(new Promise((resolve, reject) => this.#calls.push({ resolve, reject })));
     }
@@ -271,6 +309,7 @@ class Worker {
         }
         const isEarly = report.outcome === "ack" && this.#open.size > 0;
         if (isEarly) report = { outcome: "dead_letter", error: "the handler has returned during a call: await it" };
+        this.#stop.abort(new RowqError("closed", "the job has ended"));
         while (this.#open.size > 0) await Promise.allSettled(this.#open);
         this.#job = undefined;
         this.#send({ ...report, type: "outcome" });
@@ -297,20 +336,27 @@ async function reportOf(step) {
 
 /** @param {any} error @returns {[string, Duration | undefined, string, string]} */
 function describeError(error) {
-    const [message, stack] = [String(error?.message ?? error), String(error?.stack ?? "")];
+    const [message, stack] = [typeof error?.message === "string" ? error.message : inspect(error), inspect(error)];
     if (error instanceof Outcome) return [error.outcome, error.delay, message, ""];
     return [error instanceof StepFailed ? "dead_letter" : "retry", undefined, message, stack];
 }
 
-/** @param {any} value */
+/** The work is done, so a result that cannot be stored is no reason for a retry. @param {any} value */
 function describeResult(value) {
-    if (value === undefined) return {};
-    return writeBytes("result", typeof value === "string" || value instanceof Uint8Array ? value : JSON.stringify(value));
+    try {
+        const bytes = typeof value === "string" || value instanceof Uint8Array ? value : JSON.stringify(value);
+        if (bytes === undefined) return {};
+        return bytes.length > 2 ** 20 ? { result_error: "the result exceeds 1 MiB" } : writeBytes("result", bytes);
+    } catch (error) {
+        return { result_error: `the result is not JSON: ${error}` };
+    }
 }
 
 /** @param {string} name @param {Bytes} bytes */
 function writeBytes(name, bytes) {
-    return typeof bytes === "string" ? { [name]: bytes } : { [`${name}_base64`]: Buffer.from(bytes).toString("base64") };
+    if (typeof bytes === "string") return { [name]: bytes };
+    if (!(bytes instanceof Uint8Array)) throw new TypeError(`a ${name} must be text or bytes: use JSON.stringify()`);
+    return { [`${name}_base64`]: Buffer.from(bytes).toString("base64") };
 }
 
 /** @param {any} message @param {string} name */

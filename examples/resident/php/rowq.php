@@ -17,6 +17,9 @@ final class Outcome extends \Exception
         public readonly int|string|null $delay = null,
         ?string $message = null,
     ) {
+        if ($delay === null && in_array($outcome, ['retry_after', 'snooze'], true)) {
+            throw new \InvalidArgumentException("$outcome needs a delay, such as 500 or \"5m\"");
+        }
         parent::__construct($message ?? $outcome);
     }
 }
@@ -241,7 +244,11 @@ final class Worker
             if ($value === null || !$message['keeps_result']) {
                 return ['outcome' => 'ack'];
             }
-            $result = is_string($value) ? $value : json_encode($value, JSON_THROW_ON_ERROR);
+            // The work is done, so a result that cannot be stored is no reason for a retry.
+            $result = is_string($value) ? $value : json_encode($value);
+            if ($result === false || strlen($result) > 2 ** 20) {
+                return ['outcome' => 'ack', 'result_error' => 'the result is not JSON, or exceeds 1 MiB'];
+            }
             return ['outcome' => 'ack', 'result_base64' => base64_encode($result)];
         } catch (\Throwable $error) {
             return ['error' => $error->getMessage(), 'details' => (string) $error] + outcomeOf($error);

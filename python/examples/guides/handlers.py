@@ -22,8 +22,9 @@ def export_next_page() -> bool:  # never reaches the last page
 # begin: timeout
 @app.task(timeout=0.2, max_attempts=1)
 def export_all() -> None:
-    while export_next_page():  # rowq raises rowq.TimedOut in here
-        pass
+    while export_next_page():
+        # A task that has its process to itself gets rowq.TimedOut even without this check.
+        rowq.current_job().raise_if_stop_requested()
 
 
 # end: timeout

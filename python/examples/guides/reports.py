@@ -38,7 +38,7 @@ def hang() -> None:
 if __name__ == "__main__":
     report, hung = build_report.push("ada"), hang.push()
     worker = Path(sys.executable).with_name("rowq-worker")
-    subprocess.run([worker, "reports:app", "--processes", "2", "--drain"], check=True)
+    subprocess.run([worker, "reports:app", "--workers", "2", "--drain"], check=True)
 
     assert report.result(0) == "Report for ada"
     assert hung.status().state == "dead"

@@ -37,6 +37,7 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         own = self._rowq_task(task)
         record = call_record(task, args, kwargs) | {"enqueued_at": now()}
         keys = key_options(own_options.get(task.module_path, {}), own.kind, args, kwargs)
+        self.registry.warn_if_unserved(task.queue_name)
         job = own.using(**keys).push(**record)
         result = task_result(task, job.id, record, Status.READY)
         if job.outcome != "duplicate":

@@ -58,10 +58,12 @@ def _of_database(connector: DjangoConnector) -> Problems:
     if not router.allow_migrate(alias, "rowq"):
         message = f'A router keeps "migrate" from creating the job table in "{alias}".'
         yield "W002", message, 'Let allow_migrate() accept the app "rowq".'
-    if connection.vendor == "sqlite" and given["NAME"] == ":memory:":
+    if connection.vendor != "sqlite":
+        return
+    if given["NAME"] == ":memory:":
         yield "W003", "No worker can reach an in-memory database.", "Use a file, except in tests."
-    if str(given["OPTIONS"].get("transaction_mode")).upper() == "DEFERRED":
-        message = 'Tasks that read and then write will fail with "database is locked".'
+    elif str(given["OPTIONS"].get("transaction_mode")).upper() not in ("IMMEDIATE", "EXCLUSIVE"):
+        message = 'Beside a worker, views that read and then write fail with "database is locked".'
         yield "W004", message, 'Set the transaction_mode of the database to "IMMEDIATE".'
 
 

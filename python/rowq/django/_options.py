@@ -42,13 +42,11 @@ def connection_options(backend: dict[str, Any]) -> dict[str, Any]:
     return {name.lower(): backend[name] for name in backend.keys() & CONNECTION_OPTIONS}
 
 
-def task_options(
-    backend: dict[str, Any], own: Options, queue_retries: bool = False
-) -> dict[str, Any]:
+def task_options(backend: dict[str, Any], own: Options) -> dict[str, Any]:
     chosen = {name.lower(): backend[name] for name in backend.keys() & TASK_DEFAULTS}
     chosen |= {name: value for name, value in own.items() if name not in _KEY_OPTIONS}
     # Django's backends do not retry. Unlike max_attempts=1, this lets a job survive a crash.
-    retry_on = () if chosen.get("max_attempts") is None and not queue_retries else BaseException
+    retry_on = () if chosen.get("max_attempts") is None else BaseException
     return {"keep_result": True, "retry_on": retry_on} | chosen
 
 

@@ -7,6 +7,7 @@ trust the table, so it learns of tasks when Django validates them, and by lookin
 import gc
 import importlib
 import inspect
+import logging
 import sys
 import threading
 from dataclasses import dataclass
@@ -49,15 +50,27 @@ class Registry:
         self._lock = threading.RLock()
         self._declared: dict[str, _Declaration] = {}  # by module path
         self._runners: dict[str, Runner] = {}  # by kind or alias
+        self._checked_queues: set[str] = set()
 
     def declare(self, task: Any) -> rowq.Task[..., Any]:
         path = task.module_path
-        retries = self.app.has_queue_option(_original_of(task).queue_name, "max_attempts")
-        source = (task.func, task_backends.settings, own_options.get(path), retries)
+        source = (task.func, task_backends.settings, own_options.get(path))
         with self._lock:
             if path not in self._declared or self._declared[path].source != source:
-                self._declared[path] = _Declaration(source, self._add(_original_of(task), retries))
+                self._declared[path] = _Declaration(source, self._add(_original_of(task)))
             return self._declared[path].task
+
+    def warn_if_unserved(self, queue: str) -> None:
+        """With an empty QUEUES, Django accepts any name, but a worker cannot know them all."""
+        if queue in self._checked_queues:
+            return
+        self._checked_queues.add(queue)
+        if queue not in self.app.queues:
+            logging.getLogger("rowq").warning(
+                'no task is declared with the queue "%s", so its jobs wait for a worker that has '
+                "--queue %s: list all queues in the backend's QUEUES",
+                *(queue, queue),
+            )
 
     def runner_of(self, kind: str) -> Runner | None:
         if kind not in self._runners and kind not in self.app.tasks:
@@ -76,9 +89,9 @@ class Registry:
         for task in [*_originals.values(), *_tasks_in_modules()]:
             self.declare(task)
 
-    def _add(self, task: Any, queue_retries: bool) -> rowq.Task[..., Any]:
+    def _add(self, task: Any) -> rowq.Task[..., Any]:
         path = task.module_path
-        options = task_options(self.connector.options, own_options.get(path, {}), queue_retries)
+        options = task_options(self.connector.options, own_options.get(path, {}))
         former = options.pop("aliases", ())
         kind, *aliases = self._kinds(
             task, [path, *([former] if isinstance(former, str) else former)]

@@ -45,6 +45,7 @@ class TemporaryConnector(Connector):
         super().__init__(engine.url)
         self._errors = errors
         self.real = real
+        self.after_write: Callable[[], None] = lambda: None
         self.idle_workers: list[Worker] = []
         self._temporary: _native.Engine | None = engine
         self._rollbacks = Rollbacks(real)
@@ -128,7 +129,9 @@ class TemporaryConnector(Connector):
                 self._rollbacks.follow(session, lambda: self._undo(change))
                 if self._undo_log:
                     own = stack.enter_context(self._undo_log.recording(change.undo_statements))
-            return write(engine, own)
+            result = write(engine, own)
+        self.after_write()
+        return result
 
     def _undo(self, change: _Change) -> None:
         change.is_undone = True

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Self
 
-from .. import _native
 from .._annotations import signature_of
 from .._app import App
 from .._connector import Connector, new_engine
@@ -30,6 +29,8 @@ class TestQueue:
     - `queues`: those that no task declares, and that are first used after the first `run`.
     - `replay`: runs a task again from its start after each of its steps, so that one that breaks
       the [rules](../guides/steps.md#rules) fails its test.
+    - `eager`: each push, event and signal also runs the jobs that are then due, as
+      `run(skip_delays=False)` does. Delayed jobs wait for `run` or `advance`.
 
     A push that is [rolled back](../guides/python/testing.md#transactions) does not count.
     A `Worker` that starts meanwhile runs no job, and results that are kept do not expire. The app's
@@ -40,9 +41,17 @@ class TestQueue:
     __test__ = False
 
     def __init__(
-        self, app: App, db: str = "sqlite:", *, queues: tuple[str, ...] = (), replay: bool = True
+        self,
+        app: App,
+        db: str = "sqlite:",
+        *,
+        queues: tuple[str, ...] = (),
+        replay: bool = True,
+        eager: bool = False,
     ) -> None:
         self._app = app
+        self._is_eager = eager
+        self._is_running = False
         self._queues = set(queues)
         config = Connector(order=app.connector._config.order)._config
         allowed = app.connector._allow_replication
@@ -63,6 +72,8 @@ class TestQueue:
         app.connector = self._connector = TemporaryConnector(
             self._engine, app.connector, self._errors
         )
+        if self._is_eager:
+            self._connector.after_write = self._run_eagerly
         app.push_middleware(self._connector.record)
         app.run_middleware(self._refuse_rolled_back)
         app.run_middleware(self._check_steps)
@@ -137,6 +148,10 @@ class TestQueue:
         """Like `run`, for coroutines."""
         await self._awork(functools.partial(self._run, skip_delays, raise_errors, timeout))
 
+    def _run_eagerly(self) -> None:
+        if not self._is_running:  # or else a task has pushed, and its run includes the new job
+            self.run(skip_delays=False)
+
     def _run(
         self, skip_delays: bool, raise_errors: bool, timeout: Duration, worker: InlineWorker
     ) -> None:
@@ -183,7 +198,7 @@ class TestQueue:
             self._has_schedules = True
 
     def _work(self, work: Callable[[InlineWorker], None]) -> None:
-        blocked, loop = asyncio._get_running_loop(), self._loop_of_embedded_worker()
+        blocked, loop = _running_loop(), self._loop_of_embedded_worker()
         if blocked is None:
             return self._work_on(loop, work)
         with ThreadPoolExecutor(1) as executor:  # a `def` does not expect a loop on its thread
@@ -197,7 +212,9 @@ class TestQueue:
         self, loop: asyncio.AbstractEventLoop | None, work: Callable[[InlineWorker], None]
     ) -> None:
         self._errors.clear()
-        with self._connector.real.around_test_run():
+        with self._connector.real.around_test_run(), contextlib.ExitStack() as stack:
+            self._is_running = True
+            stack.callback(setattr, self, "_is_running", False)
             used = self._used_queues()
             if self._worker is None:
                 self._queues |= self._app.queues | used
@@ -230,7 +247,7 @@ class TestQueue:
     def _check_steps(self, job: Delivery) -> Iterator[None]:
         """Raises what would override the task's success, so that the test gets to see it."""
         yield
-        _native.Call(job._job).close()
+        job._job.call("end_calls")
 
     def _note_error(self, event: JobEvent) -> None:
         if not isinstance(event.exception, RetryAfter | _RolledBack | None):
@@ -239,6 +256,12 @@ class TestQueue:
 
 class _RolledBack(DeadLetter):
     pass
+
+
+def _running_loop() -> asyncio.AbstractEventLoop | None:
+    with contextlib.suppress(RuntimeError):
+        return asyncio.get_running_loop()
+    return None
 
 
 def _countdown(timeout: Duration) -> Callable[[], int]:

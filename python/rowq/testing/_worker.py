@@ -1,19 +1,16 @@
 """Runs tasks where a test has its connections.
 
 A test's uncommitted rows are visible only through its own connection, which belongs to its thread
-or its event loop. So this worker's threads hand each `def` and each hook over to the test's thread.
+or its event loop. So this worker hands each `def` and each hook over to the test's thread.
 """
 
 import asyncio
 import contextlib
-import contextvars
-import functools
 from collections.abc import Callable, Iterator
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor
 from queue import SimpleQueue
 
-from .. import _native
-from .._app import App, Handler
+from .._app import App
 from .._errors import WaitTimeoutError
 from .._worker import Worker, WorkerOptions
 
@@ -21,7 +18,7 @@ from .._worker import Worker, WorkerOptions
 class InlineWorker(Worker):
     def __init__(self, app: App, queues: list[str]) -> None:
         super().__init__(app, WorkerOptions(queues=queues, workers=1, grace=1))
-        self._calls = SimpleQueue[tuple[Callable[[], None], Future[None]] | None]()
+        self._calls = SimpleQueue[Callable[[], None] | None]()
 
     @contextlib.contextmanager
     def running_on(self, loop: asyncio.AbstractEventLoop | None) -> Iterator[None]:
@@ -43,8 +40,7 @@ class InlineWorker(Worker):
             if not time_left():
                 raise RuntimeError("new jobs keep becoming due")
             self._engine.wait_until_quiet(time_left())
-            if not self._native.wait_for_hooks(time_left()):
-                raise RuntimeError("a hook is still running")
+            self._reader.catch_up()  # with the notices for the hooks
 
         try:
             while self._make_calls_during(wait):  # the last hook may have pushed a job
@@ -61,22 +57,11 @@ class InlineWorker(Worker):
         waiting = executor.submit(wait)
         executor.shutdown(wait=False)
         waiting.add_done_callback(lambda _: self._calls.put(None))
-        while not waiting.done():
-            if handed_over := self._calls.get():
-                (call, done), has_called = handed_over, True
-                try:
-                    contextvars.Context().run(call)
-                finally:
-                    done.set_result(None)
+        while call := self._calls.get():
+            has_called = True
+            call()
         waiting.result()
         return has_called
 
-    def _hand_over(self, call: Callable[[], None]) -> None:
-        self._calls.put((call, done := Future[None]()))
-        done.result()
-
-    def _run(self, job: _native.Job, handler: Handler) -> None:
-        self._hand_over(functools.partial(super()._run, job, handler))
-
-    def _call_hooks(self, deliver: Callable[[], None]) -> None:
-        self._hand_over(deliver)
+    def _submit(self, call: Callable[[], None]) -> None:
+        self._calls.put(call)

@@ -459,6 +459,11 @@ void BrokerCore::run() {
     stop();
 }
 
+void BrokerCore::wait_until_stopped() {
+    stop_requested_.wait();
+    stop();
+}
+
 void BrokerCore::stop() {
     if (!claim::CallbackScope::active()) return stop_and_wait();
     stop_in_background();

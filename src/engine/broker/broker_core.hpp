@@ -84,6 +84,7 @@ public:
     void check();
     void start();
     void run();
+    void wait_until_stopped();
     void stop();
     void stop_in_background() { stopper_.start(); }
     [[nodiscard]] bool is_called_by_handler() const;

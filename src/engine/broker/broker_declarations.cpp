@@ -57,7 +57,7 @@ void BrokerDeclarations::open(
         if (!declared.schedules.empty()) tables.insert(name);
         declarers_.try_emplace(
             name, runtime, database, polls.at(name), effects, *options.observer, declared);
-        declarers_.at(name).declare(!drains, options.declaration_age);
+        declarers_.at(name).declare(!drains);
     }
     if (!options.use_control_tables || drains) return;
 

@@ -96,7 +96,7 @@ Declarer::Declarer(
       }) {}
 
 // The heartbeat comes first, so that no other process takes these declarations for those of a dead one.
-void Declarer::declare(bool runs_schedules, std::chrono::milliseconds age) try {
+void Declarer::declare(bool runs_schedules) try {
     shared_.require("declaring a limit, a schedule or a death hook");
     schedules_.require();
     std::set<std::string> subjects;
@@ -113,7 +113,7 @@ void Declarer::declare(bool runs_schedules, std::chrono::milliseconds age) try {
         subjects.insert(control::hook_subject(kind));
         identity_.declarations[control::hook_subject(kind)] = control::digest_of(hook);
     }
-    identity_.declared_at = shared_.now() - age;
+    identity_.declared_at = shared_.now();
     send_heartbeat();
     const auto live = shared_.workers();
     std::erase_if(subjects, [&](const std::string& subject) {

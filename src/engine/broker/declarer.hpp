@@ -47,8 +47,8 @@ public:
         Observer& observer, TableDeclarations declared);
 
     // Writes the first heartbeat, and stores the declarations that no other process wins. Unless the broker
-    // `runs_schedules`, its heartbeats omit them. For `age`, see BrokerOptions::declaration_age(). Throws Error.
-    void declare(bool runs_schedules, std::chrono::milliseconds age);
+    // `runs_schedules`, its heartbeats omit them. Throws Error.
+    void declare(bool runs_schedules);
     // Removes that heartbeat again, if the database allows it.
     void withdraw();
     // With the declarations. Call declare() first.

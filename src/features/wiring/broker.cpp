@@ -7,6 +7,7 @@
 #include "storage/query/server_clock.hpp"
 
 #include <rowq/broker.hpp>
+#include <rowq/internal/background.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -108,6 +109,8 @@ void Broker::abort_database_calls() {
     if (core_->process().is_current())
         core_->database()->set_shutdown_deadline(detail::runtime::Deadline::after({}).time());
 }
+void wait_until_stopped(Broker& broker) { detail::Access::core(broker).wait_until_stopped(); }
+
 void Broker::request_stop() noexcept {
     if (core_->process().is_current()) core_->request_stop();
 }

@@ -261,6 +261,8 @@ func (w *worker) run(ctx context.Context, received message) {
 	report := Members{"outcome": "ack"}
 	if err != nil {
 		report = with(outcomeOf(err), Members{"error": err.Error()})
+	} else if received.KeepsResult && len(result) > 1<<20 {
+		report["result_error"] = "the result exceeds 1 MiB"
 	} else if received.KeepsResult {
 		report["result_base64"] = result
 	}

@@ -19,6 +19,8 @@ class Command(BaseCommand):  # type: ignore[misc]
 
     def run_from_argv(self, argv: list[str]) -> None:
         self._is_whole_program = True
+        if "ROWQ_WORKER_SOCKET" in os.environ:  # a resident process, whose parent has checked
+            argv = [*argv, "--skip-checks"]
         super().run_from_argv(argv)
 
     def handle(self, **options: Any) -> None:

@@ -1,0 +1,25 @@
+"""Adds the job to each line that a task logs with structlog."""
+
+import contextlib
+
+import structlog
+
+import rowq
+
+app = rowq.App()
+captured = structlog.testing.LogCapture()
+structlog.configure([structlog.contextvars.merge_contextvars, captured])
+
+
+# begin: structlog
+@app.run_middleware
+def name_the_job(job: rowq.Delivery) -> contextlib.AbstractContextManager[object]:
+    return structlog.contextvars.bound_contextvars(job_id=job.id, job_kind=job.kind)
+
+
+# end: structlog
+
+job = app.task(lambda: structlog.get_logger().info("sent"), kind="mail").push()
+with rowq.Worker(app, rowq.WorkerOptions(drain=True)) as worker:
+    assert worker.wait(60)
+assert [(one["job_id"], one["job_kind"]) for one in captured.entries] == [(job.id, "mail")]

@@ -80,6 +80,7 @@ nav:
       - Workflows:
           - docs/guides/results.md
           - docs/guides/dependencies.md
+          - docs/guides/fan-out.md
           - docs/guides/steps.md
           - docs/guides/workflow-failures.md
       - Python:

@@ -6,7 +6,7 @@ CASE = "postgresql/lease"
 FLEET = "What a fleet costs the database"
 PEERS = ("graphile-worker", "pg-boss")
 # The systems of bench/fleet/run, and what readers call them.
-FLEET_SYSTEMS = {"cli": "rowq", "cli-history": "rowq with history", "graphile-worker": "graphile-worker",
+FLEET_SYSTEMS = {"cli-history": "rowq", "cli": "rowq without history", "graphile-worker": "graphile-worker",
                  "pg-boss": "pg-boss", "bullmq": "BullMQ"}
 
 
@@ -32,20 +32,15 @@ def column_of(report, heading, case, column):
             for header, _, *rows in tables(report, heading) if header[0] == case for row in rows}
 
 
-def throughput(report, column):
-    """Returns the medians in one column of the throughput table, by library."""
-    cells = column_of(report, "Throughput", CASE, column)
-    return {name: median(cell) for name, cell in cells.items() if name in ("rowq", *PEERS)}
-
-
 def fleet(report, case, figure):
     """Returns one figure of a fleet workload, by library.
 
     A library that has not kept up with the jobs is left out, because it would look cheap.
     """
     rates = {name: median(cell or "0") for name, cell in column_of(report, FLEET, case, "jobs/s").items()}
-    return {FLEET_SYSTEMS[name]: median(cell) for name, cell in column_of(report, FLEET, case, figure).items()
-            if rates[name] >= 0.9 * max(rates.values())}
+    cells = column_of(report, FLEET, case, figure)
+    return {label: median(cells[name]) for name, label in FLEET_SYSTEMS.items()
+            if name in cells and rates[name] >= 0.9 * max(rates.values())}
 
 
 def comparisons(report, heading):
@@ -57,10 +52,11 @@ def comparisons(report, heading):
             yield dict(zip(header, row)) | {"case": case}
 
 
-def workload(report, heading, figure):
-    """Returns one figure of a workload, by library."""
+def peak(report):
+    """Returns the jobs per second of one process with an empty handler, by library."""
     figures = {}
-    for row in comparisons(report, heading):
-        if (row["case"], row["figure"]) == (CASE, figure) and row["compared with"] in PEERS:
-            figures.update({"rowq": float(row["rowq"]), row["compared with"]: float(row["its figure"])})
+    for row in comparisons(report, "The history of runs"):
+        if row["case"] == CASE:
+            other = row["compared with"].replace("history off", "rowq without history")
+            figures.update({"rowq": float(row["rowq"]), other: float(row["its figure"])})
     return figures

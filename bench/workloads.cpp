@@ -34,7 +34,8 @@ std::vector<Workload> all_workloads() {
         {"W1", few_retries,
          "8 workers, max_attempts 25; every 100th job is on attempt 2, or fails once and has its "
          "failure recorded."},
-        {"H1", with_history, "W1 with the history of runs."},
+        {"H1", with_history,
+         "8 workers and an empty handler, with the history of runs, as by default."},
         {"W2",
          retries_at_startup,
          "A new broker with 64 workers, a 20 ms handler and max_attempts 5; every 10th job is on "

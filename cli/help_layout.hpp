@@ -26,15 +26,19 @@ public:
         for (auto* command : app.get_subcommands({})) apply_to(*command);
     }
 
+    // Such as "rowq push [OPTIONS] [PAYLOAD]".
+    [[nodiscard]] std::string usage_of(const CLI::App& app, const std::string& name) const {
+        const auto usage = make_usage(&app, name);
+        const auto start = usage.find(name);
+        return usage.substr(start, usage.find('\n', start) - start);
+    }
+
     std::string make_help(
         const CLI::App* app, std::string name, CLI::AppFormatMode mode) const override {
-        const auto usage = make_usage(app, name);
-        const auto start = usage.find(name);
         const auto footer = app->get_footer();
         return fmt::format(
-            "{}\nUsage: {}\n{}{}{}\n{}", app->get_description(),
-            usage.substr(start, usage.find('\n', start) - start), make_positionals(app),
-            make_groups(app, mode), make_subcommands(app, mode),
+            "{}\nUsage: {}\n{}{}{}\n{}", app->get_description(), usage_of(*app, name),
+            make_positionals(app), make_groups(app, mode), make_subcommands(app, mode),
             footer.empty() ? "" : footer + '\n');
     }
 

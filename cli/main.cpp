@@ -1,6 +1,7 @@
 // The CLI's entry point: global options, command dispatch and exit codes.
 #include "commands/commands.hpp"
 #include "help_layout.hpp"
+#include "mistakes.hpp"
 #include "option_flags.hpp"
 #include "pid1.hpp"
 
@@ -160,17 +161,7 @@ int run(int argc, char** argv) {
     } catch (const CLI::RuntimeError& reported) { // the command has printed the reason
         return reported.get_exit_code();
     } catch (const CLI::ParseError& error) {
-        // Other job queues use -q for the queue's name, and many programs use it for "quiet".
-        if (std::ranges::any_of(
-                app.remaining(true), [](const auto& one) { return one.starts_with("-q"); }))
-            throw rowq::cli::UsageError(
-                "there is no option -q: write --queue NAME to choose a queue, or --quiet");
-        const auto unknown = app.remaining();
-        if (app.get_subcommands().empty() && !unknown.empty() && !unknown.front().starts_with('-'))
-            throw rowq::cli::UsageError(fmt::format(
-                "there is no command \"{}\" (see \"rowq --help\")", redact_urls(unknown.front())));
-        throw rowq::cli::UsageError(
-            fmt::format("{} (see \"rowq --help\")", redact_urls(error.what())));
+        throw rowq::cli::UsageError(redact_urls(rowq::cli::explain_parse_error(app, error)));
     }
 }
 

@@ -132,6 +132,8 @@ if(TARGET rowq_cli)
     add_dependencies(rowq_cli_tests rowq_cli ${helpers})
     add_test(NAME cli.option_names
         COMMAND ${PROJECT_SOURCE_DIR}/tests/cli/option_names.py $<TARGET_FILE:rowq_cli>)
+    add_test(NAME cli.interfaces
+        COMMAND ${PROJECT_SOURCE_DIR}/tests/interfaces/check $<TARGET_FILE:rowq_cli>)
     foreach(subject Protocol Stopping Replacement Configuration)
         add_test(NAME resident.${subject} COMMAND
             ${PROJECT_SOURCE_DIR}/tests/resident/supervisor_test.py $<TARGET_FILE:rowq_cli> ${subject})
@@ -217,6 +219,3 @@ if(TARGET rowq_relays)
 endif()
 target_sources(rowq_workloads PRIVATE ${PROJECT_SOURCE_DIR}/cli/dashboard/result_cache.cpp)
 target_include_directories(rowq_workloads PRIVATE ${PROJECT_SOURCE_DIR}/cli)
-if(TARGET rowq_cli)
-    add_dependencies(rowq_http_handlers rowq_cli)
-endif()

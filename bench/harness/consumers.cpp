@@ -26,21 +26,14 @@ bool sqlite_syncs() {
     return fsync != nullptr && std::string_view(fsync) == "on";
 }
 
-// Consumes jobs with rowq. The first `stuck` jobs each block an extra worker until the run ends.
-template <ClaimStrategy strategy, std::size_t stuck = 0>
+template <ClaimStrategy strategy>
 void run_rowq(const std::string& url, std::size_t workers, Stopwatch& watch) {
     const auto errors = std::make_shared<ErrorCounter>();
-    std::atomic<std::size_t> started{0};
-    std::atomic<bool> over{false};
     rowq::Broker broker(url, rowq::BrokerOptions().observer(errors));
     const auto handler = [&](const std::string&) {
-        if (stuck > 0 && started++ < stuck) return over.wait(false);
-        if (watch.handle()) return;
-        broker.request_stop();
-        over = true;
-        over.notify_all();
+        if (!watch.handle()) broker.request_stop();
     };
-    broker.subscribe(describe(strategy), "q", handler).workers(workers + stuck);
+    broker.subscribe(describe(strategy), "q", handler).workers(workers);
     broker.run();
     errors->require_none();
 }
@@ -109,15 +102,6 @@ std::vector<Consumer> all_consumers() {
     add(ClaimStrategy::advisory, run_rowq<ClaimStrategy::advisory>);
 #endif
     return consumers;
-}
-
-Consumer with_stuck_jobs(Consumer consumer) noexcept {
-    constexpr std::size_t stuck = stuck_jobs;
-    consumer.run =
-        consumer.strategy == ClaimStrategy::row_lock ? run_rowq<ClaimStrategy::row_lock, stuck>
-        : consumer.strategy == ClaimStrategy::lease  ? run_rowq<ClaimStrategy::lease, stuck>
-                                                     : run_rowq<ClaimStrategy::advisory, stuck>;
-    return consumer;
 }
 
 std::string database_settings() {

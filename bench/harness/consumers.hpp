@@ -57,11 +57,6 @@ private:
 // Returns all consumers grouped by database and claim strategy: rowq, baselines, then peers.
 [[nodiscard]] std::vector<Consumer> all_consumers();
 
-// with_stuck_jobs() returns a rowq consumer whose first `stuck_jobs` jobs stay in flight for the
-// whole run. On PostgreSQL, row locks and advisory locks would need a connection for each.
-inline constexpr int stuck_jobs = 3'000;
-[[nodiscard]] Consumer with_stuck_jobs(Consumer consumer) noexcept;
-
 // Returns the default table size. The size affects query plans and claim speed.
 [[nodiscard]] long long default_rows(test::Server server, test::ClaimStrategy strategy) noexcept;
 

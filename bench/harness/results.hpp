@@ -41,7 +41,7 @@ struct CaseResults {
 // Returns whether headline_table() needs this consumer's results.
 [[nodiscard]] bool in_headline(const Consumer& consumer);
 
-// Returns a table of the main ratios beside those of BASELINE.md, omitting unmeasured cases.
+// Returns a table of the main ratios, omitting unmeasured cases.
 [[nodiscard]] std::string headline_table(
     const std::vector<CaseResults>& cases, const std::vector<std::size_t>& workers);
 

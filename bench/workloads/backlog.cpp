@@ -179,10 +179,19 @@ void few_retries(const WorkloadCase& run) {
 }
 
 void with_history(const WorkloadCase& run) {
-    compare_backlogs(
-        run, {.max_attempts = 25, .retry_every = 100, .history = true},
-        {.max_attempts = 25, .retry_every = 100, .history = false})
-        .print(run.name(), "jobs/s", "history off", {.at_least = 0.6});
+    const Backlog by_default{.max_attempts = 25, .history = true};
+    Comparison rates, graphile, boss;
+    for (int round = 0; round < run.options.rounds; ++round) {
+        const double reference = consume_backlog(run, {.max_attempts = 25, .history = false});
+        const double rate = consume_backlog(run, by_default);
+        rates.add_round(rate, reference);
+        if (!compares_with_peers(run)) continue;
+        graphile.add_round(rate, consume_with_peer(run, by_default, graphile_worker));
+        boss.add_round(rate, consume_with_peer(run, by_default, pg_boss));
+    }
+    rates.print(run.name(), "jobs/s", "history off", {.at_least = 0.6});
+    graphile.print(run.name(), "jobs/s", "graphile-worker");
+    boss.print(run.name(), "jobs/s", "pg-boss");
 }
 
 void retries_at_startup(const WorkloadCase& run) {

@@ -4,11 +4,13 @@
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
 #include "job_selection.hpp"
+#include "mistakes.hpp"
 #include "progress_line.hpp"
 
 #include <rowq/internal/text.hpp>
 
 #include <nlohmann/json.hpp>
+#include <unistd.h>
 
 #include <algorithm>
 #include <limits>
@@ -108,6 +110,7 @@ void run(const GlobalOptions& globals, const LsCommand& command) {
                          "pass the same --dead-letter as to \"rowq work\"");
     if (moved && table.has_queues && !jobs.fingerprint) query.filter.queue = jobs.dead_letter;
     blame_arguments([&] { list_pages(globals, command, session.admin, query); });
+    if (isatty(STDERR_FILENO) == 1) warn_if_unused(globals, session.admin, jobs.filter().queue);
 }
 
 } // namespace

@@ -1,14 +1,13 @@
 // rowq pause and rowq resume: stop and restart a queue or a whole table in every process.
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
+#include "mistakes.hpp"
 
-#include <rowq/error.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,33 +34,11 @@ void print_pause_state(
     flush_output();
 }
 
-// Returns false only if the queue certainly has no jobs and no subscription.
-bool queue_is_in_use(const Admin& admin, const std::string& queue) try {
-    for (const auto& worker : admin.workers()) {
-        if (std::ranges::count(worker.subscriptions, queue, &WorkerSubscription::queue) > 0)
-            return true;
-    }
-    const auto page = admin.list(
-        {.filter = {.queue = queue}, .limit = 1, .progress = [](std::int64_t) { return false; }});
-    return !page.jobs.empty() || !page.next_cursor.empty();
-} catch (const Error&) {
-    return true; // the pause is in effect, so the command must not fail
-}
-
-void warn_about_pause(const GlobalOptions& globals, const std::string& text) {
-    if (globals.quiet) return;
-    print_error(fmt::format("rowq: warning: {}\n", printable(on_one_line(text))));
-}
-
 void run_pause(const GlobalOptions& globals, const PauseTarget& queue) {
     static_cast<void>(resolve_queue(describe(globals), queue));
     const AdminSession session(globals);
     print_pause_state(globals, queue, true, session.admin.pause(queue));
-    if (queue && !queue_is_in_use(session.admin, *queue))
-        warn_about_pause(
-            globals,
-            fmt::format(
-                "queue {} has no jobs and no workers; check its name with \"rowq stats\"", *queue));
+    warn_if_unused(globals, session.admin, queue);
 }
 
 void run_resume(const GlobalOptions& globals, const PauseTarget& queue) {

@@ -30,7 +30,8 @@ std::string retry_obstacle(
     };
     if (!found)
         return fmt::format(
-            "there is no job {}; if it has finished, use \"{}\"", name, command("push-again"));
+            "there is no job {}; if it has finished, use \"{}\", and for a queue, --queue", name,
+            command("push-again"));
     switch (found->job.state) {
     case JobState::due:
         return fmt::format("job {} is due already; see \"{}\"", name, command("explain"));

@@ -7,6 +7,7 @@
 #include "commands/work_residents.hpp"
 #include "connection_options.hpp"
 #include "listen_option.hpp"
+#include "mistakes.hpp"
 #include "output.hpp"
 #include "preview_json.hpp"
 #include "result_output.hpp"
@@ -16,6 +17,7 @@
 #include <rowq/broker.hpp>
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -162,6 +164,20 @@ std::chrono::milliseconds time_to_kill(const Config& config, const WorkCommand& 
     return longest;
 }
 
+// An empty queue is normal for a service. But a person, or a drain, expects to find jobs.
+void warn_of_unused_queues(
+    Broker& broker, std::span<const WorkSubscription> subscriptions, const WorkCommand& command,
+    const WorkObserver& observer) {
+    const bool expects_jobs = command.drain || isatty(STDERR_FILENO) == 1;
+    for (const auto& work : subscriptions) {
+        const auto& queue = work.options.queue;
+        if (std::ranges::count(command.queues, queue) == 0) continue;
+        if (!expects_jobs && queue.find(',') == std::string::npos) continue;
+        if (const auto warning = warning_if_unused(Admin(broker, work.table), queue))
+            observer.log({LogLevel::warning, *warning});
+    }
+}
+
 int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
     using Verbosity = WorkObserver::Verbosity;
     const auto verbosity = globals.quiet     ? Verbosity::errors_only
@@ -204,6 +220,7 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
         command, *observer, [&] { return work_subscriptions(broker, globals, command); });
     if (listener && config.backlog_refresh)
         watch_backlogs(*listener, subscriptions, *config.backlog_refresh);
+    if (!globals.quiet) warn_of_unused_queues(broker, subscriptions, command, *observer);
     const Residents residents(subscriptions, context, command.id || command.check);
     for (auto& work : subscriptions) {
         residents.add_kinds(work);

@@ -90,6 +90,7 @@ Conversation::Report Conversation::answer_calls() {
         } else if (type != "outcome") {
             worker_.channel.send(answer(message));
         } else {
+            if (members.flag("ready")) worker_.ready_since = Clock::now();
             const bool was_interrupted = members.text("outcome") == "interrupted";
             if (was_interrupted && dispatcher_ && was_asked_to_stop())
                 static_cast<void>(dispatcher_->call({{"type", "halt"}}));

@@ -51,7 +51,7 @@ public:
     virtual void retire(const std::string& reason) = 0;
     [[nodiscard]] virtual bool is_retiring() const = 0;
     virtual void send_signal(pid_t member, int signal) = 0;
-    // Returns false if it was killed or had exited already.
+    // Returns false if it was killed or had exited already, or cannot be killed.
     virtual bool kill(const std::string& reason) = 0;
     // Returns once neither the process nor any of its children runs.
     [[nodiscard]] virtual Ending wait_for_end() = 0;
@@ -68,6 +68,7 @@ struct Worker {
     const std::shared_ptr<Process> process;
     const pid_t pid; // at the other end of the socket
     std::optional<Hello> hello;
+    std::optional<Time> ready_since; // its last outcome has stood in for a pong
 };
 
 } // namespace rowq::cli::resident

@@ -162,8 +162,10 @@ Workers::WorkerPtr Workers::acquire(Time deadline, const std::function<bool()>& 
 }
 
 bool Workers::answers(const WorkerPtr& worker, std::chrono::milliseconds patience) try {
-    if (worker->process->is_retiring() || !worker->channel.try_send({{"type", "ping"}}))
-        throw ChannelClosed();
+    if (worker->process->is_retiring()) throw ChannelClosed();
+    const auto ready_since = std::exchange(worker->ready_since, std::nullopt);
+    if (ready_since && Clock::now() - *ready_since < first_patience) return true;
+    if (!worker->channel.try_send({{"type", "ping"}})) throw ChannelClosed();
     if (read_answer(*worker, patience)) return true;
     add(worker);
     return false;
@@ -184,6 +186,7 @@ void Workers::notify_when_settled(
     const WorkerPtr& worker, const std::optional<std::string>& payload, const Delivery& job,
     const JobSettings& settings, bool has_acked, bool has_timed_out) {
     const auto now = Clock::now();
+    if (worker) worker->ready_since.reset(); // the notice will keep it busy
     if (const std::lock_guard lock(mutex_); worker) reserved_.push_back({worker, now});
     const auto notify = [self = shared_from_this(), worker, now, payload, has_timed_out,
                          notice = describe_job(job, settings)](

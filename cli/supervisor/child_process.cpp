@@ -74,7 +74,7 @@ void ChildProcess::note_hello(const Hello& hello) {
 bool ChildProcess::begin_job() {
     const std::lock_guard lock(mutex_);
     if (state_.retired_at) return false;
-    ++state_.running_jobs;
+    if (++state_.running_jobs == 1) last_output_.clear(); // it is not about this job
     if (++state_.jobs == max_jobs_) retire_locked("it has begun its maximum number of jobs");
     return true;
 }

@@ -117,7 +117,7 @@ void Supervisor::note_slow_start(Child& child, Clock::duration age) {
     if (age >= max_start_time) child.process->kill("it has not connected within 5 minutes");
     if (std::exchange(child.is_slow, true)) return;
     const auto text = fmt::format(
-        "resident process {} has not connected yet; its command needs a client of the handler protocol",
+        "resident process {} has not connected yet: it is still loading, or has no client of the handler protocol",
         child.process->pid());
     log_(LogLevel::warning, text);
     if (has_worked_) last_failure_ = text;

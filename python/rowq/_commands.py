@@ -24,9 +24,9 @@ from ._worker import Worker, WorkerOptions, prepare_worker
 from ._worker_process import STOP_SIGNALS, serve
 
 _WORKER_FLAGS = [one.name for one in dataclasses.fields(WorkerOptions)]
-_SUPERVISOR_FLAGS = ["max_jobs", "max_memory", "kill_after", "listen", "backlog_refresh"]
-_FLAGS = [*_WORKER_FLAGS, *_SUPERVISOR_FLAGS]
-_FLAGS += ["log_format", "threads", "coroutines", "in_process", "reload"]
+_SUPERVISOR_FLAGS = ["threads", "coroutines", "max_jobs", "max_memory", "kill_after"]
+_SUPERVISOR_FLAGS += ["listen", "backlog_refresh"]
+_FLAGS = [*_WORKER_FLAGS, *_SUPERVISOR_FLAGS, "log_format", "in_process", "reload"]
 
 
 def cli() -> NoReturn:
@@ -114,10 +114,8 @@ def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
         dest="queues",
         action="append",
     )
-    add(
-        "--threads", _count, "N", "Let this many `def` tasks share a process. Default: 1", default=1
-    )
-    add("--coroutines", _count, "N", "Likewise for `async def` tasks. Default: all", default=0)
+    add("--threads", _count, "N", "Let this many `def` tasks share a process. Default: 1")
+    add("--coroutines", _count, "N", "Likewise for `async def` tasks. Default: all")
     add("--max-jobs", _count, "N", "Replace a process after this many jobs")
     add(
         "--max-memory", _size, "SIZE", "Replace a process that uses more after a job, such as 500MB"

@@ -103,7 +103,7 @@ class Interrupted(BaseException):
 
 
 class TimedOut(Interrupted):
-    """Is raised once in a `def` that exceeds its timeout, if it has its process to itself."""
+    """The `Interrupted` of a `def` that has exceeded its timeout."""
 
 
 def interruption_for(cause: str) -> Interrupted:

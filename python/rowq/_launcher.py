@@ -54,7 +54,7 @@ class Launcher:
         """Replaces this process with `rowq work`, which frees the app's memory."""
         options = self._options
         log_format = plan.document.get("log_format")
-        for is_async, each in (False, options["threads"]), (True, options["coroutines"]):
+        for is_async, each in (False, options["threads"] or 1), (True, options["coroutines"] or 0):
             role = {"role": "worker", "threads": 0 if is_async else each, "log_format": log_format}
             plan.run_in_processes(self._handler(role), is_async, each)
         plan.document["db"] = url
@@ -66,7 +66,7 @@ class Launcher:
             sys.stdout.flush()
             become_cli(
                 ["work", f"--config=/dev/fd/{file.fileno()}", *["--drain"] * options["drain"]],
-                {name: one for name, one in self._environment.items() if name not in _READ_BY_CLI},
+                {name: one for name, one in os.environ.items() if name not in _READ_BY_CLI},
             )
 
     @contextlib.contextmanager
@@ -91,7 +91,12 @@ class Launcher:
 
     def _handler(self, role: dict[str, Any]) -> dict[str, Any]:
         options, own = self._options, self._environment
-        variables = {name: own[name] for name in _READ_BY_CLI if name in own}
+        # The supervisor logs in with what the app has set, but each process starts as this one did.
+        variables = {
+            name: value
+            for name, value in own.items()
+            if name in _READ_BY_CLI or value != os.environ.get(name)
+        }
         variables[_VARIABLE] = json.dumps(role)
         variables |= {name: value for name, value in _WORKER_DEFAULTS.items() if name not in own}
         kill_after = options["kill_after"]

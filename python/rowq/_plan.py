@@ -24,7 +24,7 @@ _DEFAULT_WORKERS = 8
 _OF_KINDS = {*KindOptions.__annotations__}
 _OF_QUEUES = {*QueueOptions.__annotations__, "sql"}
 _OF_PROCESS = {name for name, one in OPTIONS.items() if one.is_for_process}
-_NOT_IN_PYTHON = ("batch", "worker_pool", "row_json", "resident")
+_NOT_IN_PYTHON = ("batch", "worker_pool", "row_json", "resident", "env", "cwd", "on_death")
 
 
 class Plan:
@@ -103,7 +103,8 @@ class Plan:
     def _entry_of_file(self, queue: str) -> Entry:
         entries = {one["queue"]: one for one in self._entries_of_file("subscription")}
         entry: Entry = self._file.get("defaults", {}) | entries.get(queue, entries.get("", {}))
-        refused = [key for key in _NOT_IN_PYTHON if entry.get(key)]
+        levels = [entry, *entry.get("kind", ())]
+        refused = [key for key in _NOT_IN_PYTHON if any(one.get(key) for one in levels)]
         if refused and not self._is_run_by_cli(entry):
             raise ConfigError(
                 f"{self._connector._config_file}: Python workers have no {refused[0]}: "

@@ -20,7 +20,9 @@ from ._values import Id
 
 Message: TypeAlias = dict[str, Any]
 
-_encoder = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"))
+_encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+_MAX_MESSAGE_BYTES = 64 * 2**20
+_CLOSED: Message = {"type": "error", "code": "closed", "message": "rowq has gone"}
 
 
 def bytes_in(message: Message, name: str) -> bytes | None:
@@ -50,6 +52,7 @@ class Connection:
         connected.setblocking(True)  # the app may have set a default timeout
         self.socket = connected
         self.job: Job | None = None  # the latest
+        self.has_signal = False  # it may come before its job has been read
         self._dispatch = dispatch
         self._has_reader = has_reader
         self._received = bytearray()
@@ -59,8 +62,16 @@ class Connection:
         self._is_in_hooks = self._owes_pong = False
 
     def send(self, message: Message) -> None:
-        """Ignores a closed connection, which the next `read` reports."""
-        line = (_encoder.encode(message) + "\n").encode(errors="replace")
+        """Ignores a closed connection, which the next `read` reports.
+
+        Raises `ConfigError` for a message that would make rowq close the connection.
+        """
+        try:
+            line = (_encoder.encode(message) + "\n").encode(errors="replace")
+        except (TypeError, ValueError) as error:
+            raise ConfigError(f"an option of this {message['type']} is invalid: {error}") from None
+        if len(line) > _MAX_MESSAGE_BYTES:
+            raise ConfigError(f"this {message['type']} exceeds 64 MiB: store large data elsewhere")
         with self._sending, contextlib.suppress(OSError):
             self.socket.sendall(line, getattr(socket, "MSG_NOSIGNAL", 0))
 
@@ -78,7 +89,7 @@ class Connection:
             for line in lines:
                 self._receive(json.loads(line.decode()))
         if not chunk:
-            self._replies.put({"type": "error", "code": "closed", "message": "rowq has gone"})
+            self._replies.put(_CLOSED)
         return bool(chunk)
 
     def close(self) -> None:
@@ -100,7 +111,9 @@ class Connection:
             self.send(message)
             while not self._has_reader and self._replies.empty():
                 self.read()
-            return self._replies.get()
+            if (reply := self._replies.get()) is _CLOSED:
+                self._replies.put(reply)  # for all further calls
+            return reply
 
     def notify(self, job: Job, message: Message) -> None:
         """Drops the message if the job has ended, because it would apply to the next one."""
@@ -177,7 +190,7 @@ class Job:
         self._connection = connection
         self.process = os.getpid()
         self._cause = ""
-        self._is_interruptible = self._has_signal = False
+        self._is_interruptible = False
 
     @property
     def interruption(self) -> str:
@@ -217,7 +230,7 @@ class Job:
         raise WorkflowError(message)
 
     def end(self, outcome: str, **members: object) -> None:
-        self._connection.end(self, {"type": "outcome", "outcome": outcome, **members})
+        self._connection.end(self, {"type": "outcome", "outcome": outcome, "ready": True, **members})
 
     @contextlib.contextmanager
     def interruptible(self, is_allowed: bool) -> Iterator[None]:
@@ -228,27 +241,22 @@ class Job:
         before = self._is_interruptible
         try:
             self._is_interruptible = is_allowed
-            self._raise_for_signal()
+            self.raise_for_signal()
             yield
         finally:
             self._is_interruptible = before
-        self._raise_for_signal()
+        self.raise_for_signal()
 
     def note_raised(self) -> None:
         """Spares a task that has raised by itself the signal's exception, during its clean-up."""
         if threading.get_ident() == self.signalled_thread and self.must_stop:
             self.forced_by = self._cause
 
-    def note_signal(self) -> None:
-        """Call it from the signal's handler."""
-        self._has_signal = True
-        self._raise_for_signal()
-
-    def _raise_for_signal(self) -> None:
+    def raise_for_signal(self) -> None:
         """Raises once, so that the task can clean up."""
-        if not (self._has_signal and self._is_interruptible) or self.forced_by:
+        if not (self._is_interruptible and self._connection.has_signal) or self.forced_by:
             return
-        self._has_signal = False
+        self._connection.has_signal = False
         with self.interruptible(False):
             self._connection.catch_up(waits=True)
         if self._cause not in ("", "stopping"):  # or else the signal was not rowq's

@@ -5,6 +5,7 @@ import traceback
 
 from ._connector import enabled_logger
 from ._protocol import Job
+from ._values import MAX_VALUE_BYTES
 
 
 def class_path(kind: type) -> str:
@@ -37,4 +38,5 @@ def report(job: Job, error: BaseException, *, step: str = "", is_expected: bool)
             )
     except Exception:  # nor must a faulty log handler
         sys.excepthook(*sys.exc_info())
-    return trace
+    half = MAX_VALUE_BYTES // 2
+    return trace if len(trace) <= MAX_VALUE_BYTES else f"{trace[:half]}\n..\n{trace[-half:]}"

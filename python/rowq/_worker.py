@@ -93,7 +93,7 @@ class Worker:
         self._options = options or WorkerOptions()
         self._process = 0  # the one that has started it
         self._ended = threading.Event()
-        self._is_unwanted = threading.Event()  # ends the wait for a connection
+        self._is_unwanted = threading.Event()  # also reaches a start that is under way
         self._loop = EventLoop()
         self._threads = Threads()
 
@@ -121,6 +121,8 @@ class Worker:
         _running.add(self)
         for work in (self._native.wait, self._serve, self._forward_log):
             spawn(work)
+        if self._is_unwanted.is_set():
+            self._native.request_stop()
 
     def wait(self, timeout: Duration | None = None) -> bool:
         """Waits until the worker has stopped or drained. False after `timeout`."""
@@ -131,9 +133,8 @@ class Worker:
 
         A thread that is still running keeps its job until it ends or the process exits.
         """
-        self._is_unwanted.set()
+        self._request_stop()
         if self._process == os.getpid():
-            self._native.request_stop()
             self.wait(self._native.grace / 1e6 + _CLEANUP_TIME)
 
     def __enter__(self) -> Self:
@@ -147,12 +148,18 @@ class Worker:
         self._loop.current = asyncio.get_running_loop()
         try:
             await in_thread(self.start)
-        finally:
-            self._is_unwanted.set()
+        except BaseException:  # after a cancellation, the start goes on
+            self._request_stop()
+            raise
         return self
 
     async def __aexit__(self, *_: object) -> None:
         await in_thread(self.stop)
+
+    def _request_stop(self) -> None:
+        self._is_unwanted.set()
+        if self._process == os.getpid():
+            self._native.request_stop()
 
     def _start_broker(self, plan: Plan, native: _native.Worker) -> list[int]:
         self._engine, self._native = self._app._client.engine(), native

@@ -46,8 +46,9 @@ def _serve_on_main_thread(app: App, loop: EventLoop) -> None:
         runner.dispatch(connection, message)
 
     def interrupt(*_: object) -> None:
+        connection.has_signal = True
         if connection.job:
-            connection.job.note_signal()
+            connection.job.raise_for_signal()
 
     runner.start()
     connection = Connection(_connect(), dispatch, has_reader=False)

@@ -16,7 +16,9 @@ from conftest import (
 
 EXAMPLES = Path(__file__).parent.with_name("examples")
 GUIDES = sorted(
-    f"{folder}/{path.name}" for folder in ("guides", "recipes") for path in EXAMPLES.glob(f"{folder}/*.py")
+    f"{folder}/{path.name}"
+    for folder in ("guides", "recipes")
+    for path in EXAMPLES.glob(f"{folder}/*.py")
 )
 
 

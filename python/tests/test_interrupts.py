@@ -183,3 +183,24 @@ def test_the_package_leaves_the_interpreter_alone():
     for file in (root / "native").iterdir():
         for name in ("SetAsyncExc", "_current_frames", "ml_meth", "_Py"):
             assert name not in file.read_text(), file
+
+
+@pytest.mark.parametrize("attempts", [float("inf"), -1, 1.5, 2**70, "3", object()])
+def test_an_invalid_option_of_a_step_does_not_cost_the_worker_its_connection(app, attempts):
+    @app.task(keep_result=True, max_attempts=1)
+    def careless():
+        with pytest.raises(rowq.ConfigError):
+            rowq.current_job().using(max_attempts=attempts).step("a", int)
+        return rowq.current_job().step("b", int)
+
+    job = careless.push()
+    drain(app, workers=1)
+    assert job.result(0) == 0
+
+
+def test_a_stop_during_the_start_is_not_lost(app):
+    app.task(lambda: None, kind="nothing")
+    worker = rowq.Worker(app)
+    app.on_worker_start(worker.stop)
+    worker.start()
+    assert worker.wait(SOON)

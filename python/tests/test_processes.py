@@ -7,6 +7,7 @@ import re
 import signal
 import subprocess
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import httpx
 import psycopg
@@ -273,3 +274,15 @@ def test_a_breakpoint_gets_a_hint(work, push):
     work("--workers", 1)
     push("debug").result(SOON)
     eventually(lambda: "--in-process" in Path("log").read_text())
+
+
+@on("postgres")
+def test_the_supervisor_logs_in_with_the_variables_that_the_app_has_set(url):
+    Path("dotenv_tasks.py").write_text("""
+import os, rowq
+os.environ["TOKEN_FILE"] = "token"
+app = rowq.App(password_command='cat "$TOKEN_FILE"')
+app.task(lambda: None, kind="nothing")
+""")
+    Path("token").write_text(urlsplit(url).password or "unused")
+    command("rowq-worker", "dotenv_tasks", "--workers", 1, "--drain")

@@ -119,11 +119,21 @@ TEST_P(Adopt, asks_about_every_column_that_could_hold_a_job_back) {
     expect_part(toml_, "plain data: b, d, e, f?");
 }
 
+TEST_P(Adopt, offers_every_role_that_a_type_allows_and_a_filter) {
+    sql("CREATE TABLE t (id {key}, payload text, seen {time}, stage int DEFAULT 0, note text);"
+        "INSERT INTO t (seen) VALUES ({future})");
+    questions();
+    for (const char* part :
+         {"# processed_at = \"seen\"", "# created_at = \"seen\"", "# status = { column = \"stage\"",
+          "# where = ?", "Any column may take any free role"})
+        expect_part(toml_, part);
+}
+
 TEST_P(Adopt, hides_no_job_that_is_reset_to_pending) {
     sql("CREATE TABLE t (id {key}, status varchar(10) NOT NULL DEFAULT 'pending', payload text, worker_id varchar(20), completed_at {time});"
         "INSERT INTO t VALUES (1, 'pending', '1', NULL, NULL), (2, 'pending', '2', 'w1', NULL), (3, 'done', '3', 'w1', {past}), (4, 'running', '4', 'w2', NULL)");
     EXPECT_EQ(questions(), (Subjects{"completed_at", "worker_id"}));
-    EXPECT_EQ(toml_.find("where = "), std::string::npos) << toml_;
+    EXPECT_EQ(toml_.find("where = \""), std::string::npos) << toml_;
     sql("UPDATE t SET status = 'pending' WHERE id = 3");
     EXPECT_EQ(work_with({{"worker_id", "locked_by"}}), "123");
 }

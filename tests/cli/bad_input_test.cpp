@@ -53,6 +53,33 @@ INSTANTIATE_TEST_SUITE_P(Servers, BadInput, testing::ValuesIn(all_servers()), []
     return std::string(to_string(each.param));
 });
 
+TEST_P(BadInput, typical_mistakes_get_a_hint_and_the_usage_of_their_command) {
+    for (const auto& [mistake, hint] : std::vector<std::pair<std::string, std::string>>{
+             {"list", "did you mean ls?"},
+             {"psuh x", "did you mean push?"},
+             {"enqueue x", "did you mean push?"},
+             {"schedule list", "did you mean ls?"},
+             {"schedule", "one of the commands add, ls"},
+             {"work ./s.sh", "--exec 'COMMAND'"},
+             {"work --exec true --concurrency 4", "did you mean --workers?"},
+             {"work --exec true --max_attempts=3", "did you mean --max-attempts?"},
+             {"ls --status dead", "did you mean --state?"},
+             {"push emails hello", "--queue NAME, and quote each value"},
+             {"push emails hello", "usage: rowq push [OPTIONS] [PAYLOAD]"},
+             {"pause emails", "write --queue emails"},
+             {"stats postgresql://me:secret@host", "name the database with --db"},
+             {"show", R"(see "rowq show --help")"}})
+        refused("rowq " + mistake, 2, hint);
+}
+
+TEST_P(BadInput, a_queue_that_nobody_uses_is_reported) {
+    const auto warning = [&](const std::string& queue) {
+        return run("rowq work --exec true --drain --queue " + queue).err;
+    };
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "did you mean default?", warning("defualt"));
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "--queue takes one name", warning("default,b"));
+}
+
 TEST_P(BadInput, the_short_flag_that_other_queues_use_for_a_queue) {
     for (const std::string command :
          {"push -q emails", "-q push emails", "push -qemails", "push -vq emails", "work -q emails",

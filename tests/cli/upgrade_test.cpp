@@ -1,4 +1,4 @@
-// The conversion of a SQLite database of rowq 0.11. tests/guides/upgrade_test.py runs that version
+// SQLite databases that earlier versions have written. For rowq 0.11, tests/guides/upgrade_test.py runs that version
 // itself, on all databases.
 #include "cli/program_fixture.hpp"
 #include "support/paths.hpp"
@@ -93,6 +93,39 @@ TEST_P(DatabaseOfVersion011, is_not_converted_while_it_is_in_use) {
     expect_refusal("rowq migrate", "older than rowq 0.11");
     session().run("INSERT INTO rowq_workers VALUES ('other', 'x', 'old:1', '0.11.0', '{}', 9e12)");
     expect_refusal("rowq migrate", "worker old:1 runs rowq 0.11.0");
+}
+
+class DatabaseOfVersion1 : public CliTest {};
+ROWQ_CASES(DatabaseOfVersion1, cases_where([](const Case& c) {
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+// Every later version must pass this with the same file.
+TEST_P(DatabaseOfVersion1, keeps_its_jobs_steps_and_settings) {
+    ASSERT_EQ(run("rowq uninstall").status, 0);
+    std::ostringstream dump;
+    dump << std::ifstream(source_folder() + "/tests/cli/data/version_1_0.sql").rdbuf();
+    session().run(dump.str());
+    // The outcome must not depend on the age of the dump.
+    session().run(
+        "UPDATE rowq_workers SET heartbeat_ms = 1;"
+        "UPDATE rowq_promises SET check_us = 9e15; UPDATE rowq_promises SET keep_ms = 3e12 WHERE keep_ms > 0;"
+        "UPDATE rowq_jobs SET locked_until = '2000-01-01 00:00:00.000000' WHERE id = 9;"
+        "UPDATE rowq_jobs SET retry_after = '2000-01-01 00:00:00.000000' WHERE id BETWEEN 9 AND 11");
+    ASSERT_EQ(run("rowq migrate").err, "");
+    const auto settings = run("rowq stats; rowq limit; rowq schedule ls").out;
+    for (const char* name : {"paused", "overridden", "added"})
+        EXPECT_PRED_FORMAT2(testing::IsSubstring, name, settings);
+
+    const auto workers = start(
+        "touch fixed; exec " + work(R"sh(--queue default --queue steps --exec 'eval "$(cat)"')sh"));
+    const auto ended = run(R"sh(set -e
+        { rowq redrive 2 4 5; rowq retry 6 8; rowq signal 12 go resumed; } >/dev/null
+        rowq result --timeout 60s --raw 1 2 4 5 6 7 8 9 10 11 12)sh");
+    EXPECT_EQ(
+        ended.out,
+        "done\npaid\nlate\nredriven\nscheduled\ndependent\nretried\ncrashed\ndeferred\ndue\nstored\nresumed\n")
+        << ended.err;
 }
 
 }} // namespace rowq::test

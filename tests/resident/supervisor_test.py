@@ -125,6 +125,15 @@ class Stopping(ResidentTest):
         for job in first, second:
             self.assertRegex(self.runs(job)[0]["error"], "signal 6.*last words")
 
+    def test_a_worker_that_was_ready_long_ago_is_asked_again(self):
+        first = self.push("a", "outcome['ready'] = True; note('first')")
+        self.work("--workers", 2)
+        self.assertEqual(self.outcomes(first), [("succeeded", 1)])
+        os.kill(self.noted("first"), signal.SIGSTOP)
+        for job in [self.push("a", "pass") for _ in range(3)]:
+            self.assertEqual(self.outcomes(job), [("succeeded", 1)])
+        os.kill(self.noted("first"), signal.SIGKILL)
+
     def test_a_process_that_was_signalled_is_not_reused(self):
         code = """
 signal.signal(signal.SIGUSR1, lambda *_: note('signalled'))

@@ -312,7 +312,7 @@ class Worker {
         this.#stop.abort(new RowqError("closed", "the job has ended"));
         while (this.#open.size > 0) await Promise.allSettled(this.#open);
         this.#job = undefined;
-        this.#send({ ...report, type: "outcome" });
+        this.#send({ ...report, type: "outcome", ready: true });
     }
 }
 

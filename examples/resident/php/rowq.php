@@ -210,7 +210,7 @@ final class Worker
     {
         $this->send(['type' => 'hello', 'version' => 1, 'kinds' => array_map('strval', array_keys($this->handlers))]);
         while ($message = $this->receive(['ping', 'job'])) {
-            $this->send($message['type'] === 'ping' ? ['type' => 'pong'] : ['type' => 'outcome'] + $this->run($message));
+            $this->send($message['type'] === 'ping' ? ['type' => 'pong'] : ['type' => 'outcome', 'ready' => true] + $this->run($message));
         }
     }
 

@@ -11,6 +11,7 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from typing import Any, TypeVar
 
 from asgiref.sync import ThreadSensitiveContext, sync_to_async
+from django.core.cache import caches
 from django.db import close_old_connections, connections, reset_queries
 from django.db.backends.signals import connection_created
 
@@ -98,6 +99,7 @@ class DjangoConnector(rowq.Connector):
             stack.callback(_in_task.reset, _in_task.set(True))
             stack.callback(close_old_connections)
             stack.push(_discard_unclean_connections)
+            _forget_shared_caches()
             reset_queries()
             close_old_connections()
             for connection in connections.all(initialized_only=True):
@@ -179,3 +181,11 @@ def _make_sqlite_wait(connection: Any, **_: object) -> None:
 
 
 connection_created.connect(_make_sqlite_wait)
+
+
+def _forget_shared_caches() -> None:
+    """A task's context has the cache clients of the start-up, which need not be thread safe."""
+    if threading.current_thread() is not threading.main_thread():
+        for alias in caches:
+            with contextlib.suppress(AttributeError):
+                del caches[alias]

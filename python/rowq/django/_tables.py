@@ -43,7 +43,7 @@ def empty_tables(alias: str) -> None:
     """Deletes the jobs of the backends in this database, and all that rowq keeps about them."""
     connection = connections[alias]
     existing, quoted = connection.introspection.table_names(), connection.ops.quote_name
-    if not any(name in existing for name in _KEPT_BY_FLUSH):
+    if not (router.allow_migrate(alias, "rowq") and any(map(existing.count, _KEPT_BY_FLUSH))):
         return
     with transaction.atomic(using=alias), connection.cursor() as cursor:
         for connector in _connectors_of(alias):

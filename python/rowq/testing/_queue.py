@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import contextvars
 import functools
 import time
 from collections.abc import Callable, Iterator
@@ -72,6 +73,8 @@ class TestQueue:
         app.connector = self._connector = TemporaryConnector(
             self._engine, app.connector, self._errors
         )
+        # The context of a coroutine can tie calls to its thread, as Django's `sync_to_async` does.
+        self._context = contextvars.Context() if _running_loop() else contextvars.copy_context()
         if self._is_eager:
             self._connector.after_write = self._run_eagerly
         app.push_middleware(self._connector.record)
@@ -218,7 +221,7 @@ class TestQueue:
             used = self._used_queues()
             if self._worker is None:
                 self._queues |= self._app.queues | used
-                self._worker = InlineWorker(self._app, sorted(self._queues))
+                self._worker = InlineWorker(self._app, sorted(self._queues), self._context)
             with self._worker.running_on(loop):
                 work(self._worker)
         self._connector.raise_deferred_refusal()

@@ -8,6 +8,7 @@ import asyncio
 import contextlib
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextvars import Context
 from queue import SimpleQueue
 
 from .._app import App
@@ -16,8 +17,9 @@ from .._worker import Worker, WorkerOptions
 
 
 class InlineWorker(Worker):
-    def __init__(self, app: App, queues: list[str]) -> None:
+    def __init__(self, app: App, queues: list[str], context: Context) -> None:
         super().__init__(app, WorkerOptions(queues=queues, workers=1, grace=1))
+        self._context = context  # of which each task gets a copy
         self._calls = SimpleQueue[Callable[[], None] | None]()
 
     @contextlib.contextmanager
@@ -25,7 +27,7 @@ class InlineWorker(Worker):
         """Takes jobs only within this block, and runs coroutines on `loop` if there is one."""
         own, self._loop.current = self._loop.current, loop or self._loop.current
         try:
-            self._native.set_suspended(False) if self._process else self.start()
+            self._native.set_suspended(False) if self._process else self._context.run(self.start)
             yield
         finally:
             if loop:

@@ -1,5 +1,6 @@
 #include "foundation/base/value_conversions.hpp"
 
+#include <rowq/internal/similar_name.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
@@ -74,16 +75,38 @@ std::string shell_operand(std::string_view text) {
 }
 
 std::size_t detail::edit_distance(std::string_view from, std::string_view to) {
-    std::vector<std::size_t> row(to.size() + 1);
+    std::vector<std::size_t> row(to.size() + 1), above = row, two_above = row;
     std::iota(row.begin(), row.end(), std::size_t{0});
-    for (const char letter : from) {
-        std::size_t diagonal = row[0]++;
-        for (std::size_t i = 1; i < row.size(); ++i) {
-            const std::size_t replaced = diagonal + (letter == to[i - 1] ? 0 : 1);
-            diagonal = std::exchange(row[i], std::min({replaced, row[i] + 1, row[i - 1] + 1}));
+    for (std::size_t i = 1; i <= from.size(); ++i) {
+        two_above = std::exchange(above, row);
+        row[0] = i;
+        for (std::size_t j = 1; j <= to.size(); ++j) {
+            const std::size_t replaced = above[j - 1] + (from[i - 1] == to[j - 1] ? 0 : 1);
+            row[j] = std::min({replaced, above[j] + 1, row[j - 1] + 1});
+            if (i > 1 && j > 1 && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1])
+                row[j] = std::min(row[j], two_above[j - 2] + 1);
         }
     }
     return row.back();
+}
+
+std::string similar_name(const std::string& wanted, const std::set<std::string>& names) {
+    constexpr std::size_t max_bytes = 255; // the comparison takes quadratic time
+    const auto lowered = [](std::string text) {
+        for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+        return text;
+    };
+    const auto letters = wanted.size() - std::min(wanted.find_first_not_of('-'), wanted.size());
+    std::string nearest;
+    std::size_t bound = std::min<std::size_t>((letters + 1) / 3, 3) + 1;
+    for (const auto& name : names) {
+        if (std::max(name.size(), wanted.size()) > max_bytes) continue;
+        const auto distance = detail::edit_distance(lowered(wanted), lowered(name));
+        if (distance >= bound) continue;
+        bound = distance;
+        nearest = name;
+    }
+    return nearest;
 }
 
 } // namespace rowq

@@ -63,7 +63,7 @@ template <class Unit>
 [[nodiscard]] std::optional<Id> as_id(const Value& value);
 [[nodiscard]] bool is_text_id(std::string_view text);
 
-// The Levenshtein distance in bytes, for suggesting the name that was meant.
+// The number of bytes to insert, delete, replace or swap with a neighbour (optimal string alignment).
 [[nodiscard]] std::size_t edit_distance(std::string_view from, std::string_view to);
 
 } // namespace rowq::detail

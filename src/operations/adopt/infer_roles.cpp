@@ -95,6 +95,7 @@ public:
         settle_order();
         ask_about_other_columns();
         if (!is_own_table()) ask_about_table();
+        if (!proposal_.questions.empty()) list_free_roles();
         return std::move(proposal_);
     }
 
@@ -359,14 +360,17 @@ private:
     void ask_about_other_columns() {
         Columns data;
         for (const auto* c : open_) {
-            if (is_bookkeeping(*c) || looks_like_data(*c))
+            if (is_bookkeeping(*c) || looks_like_data(*c)) {
                 data.push_back(c);
-            else if (c->shape == Shape::time && !c->computed)
+                continue;
+            }
+            if (c->shape == Shape::time && !c->computed)
                 ask_about_time(*c);
             else if (c->shape == Shape::integer && !c->computed)
                 ask_about_integer(*c);
             else
                 ask_about_value(*c);
+            offer({"where", nullptr});
         }
         if (!data.empty()) ask_about_data(data);
     }
@@ -398,28 +402,22 @@ private:
                     : "rowq can only compare text in the form YYYY-MM-DD HH:MM:SS. ";
         if (c.has_marker)
             advice += "Some values are markers, which a role would take for real times. ";
-        const bool is_past = !c.has_future && !c.has_marker;
-        const bool may_end = c.starts_null() && is_past && !is_set_when(c, "pending");
-        if (may_end && may_have_status_)
+        if (c.nullable)
             advice +=
                 "As finished_at, processed_at or failed_at, it keeps a pending row from running, so whoever resets a job must clear it. ";
-        if (c.starts_null())
+        if (c.nullable)
             advice += "As locked_at, it needs the lease length of the table's other consumers.";
         ask_about(c, "Does the time in {} delay, hold or finish a job?", advice);
 
         offer(role_for("due_at", c));
-        if (c.starts_null()) {
+        if (c.nullable) {
             offer(role_for("locked_until", c));
             const auto lease = role_for("locked_at", c).with("lease", nullptr);
             offer(settled("processed_at") != nullptr ? lease.with("keep_after_ack", true) : lease);
-            if (is_past) offer(role_for("started_at", c));
+            for (const char* role : {"started_at", "finished_at", "processed_at", "failed_at"})
+                offer(role_for(role, c));
         }
-        if (may_end) {
-            if (may_have_status_) offer(role_for("finished_at", c));
-            offer(role_for("processed_at", c));
-            offer(role_for("failed_at", c));
-        }
-        if (is_past && c.nulls == 0) offer(role_for("created_at", c));
+        offer(role_for("created_at", c));
         if (c.has_marker && !is_integer(c) && !c.nullable)
             offer({"where", filters(c).is_past_or_marker()});
     }
@@ -431,7 +429,8 @@ private:
         offer(attempt_role(c));
         offer(role_for("priority", c));
         offer(role_for("priority", c).with("largest_first", true));
-        if (c.starts_null()) offer(role_for("locked_by", c));
+        offer(infer_status(c).setting);
+        if (c.nullable) offer(role_for("locked_by", c));
         if (created_ != nullptr && created_->format == "epoch_seconds" && !c.nullable &&
             c.is_named({"delay"}))
             offer({"where", filters(c).has_elapsed_since(created_->name)});
@@ -448,12 +447,24 @@ private:
         if (c.computed) return;
         if (c.shape == Shape::flag) offer(infer_status(c).setting);
         if (c.shape != Shape::label) return;
-        if (!c.allowed.empty() || c.initial) offer(infer_status(c).setting);
+        offer(infer_status(c).setting);
         offer(role_for("kind", c));
         if (!is_text(c)) return;
         for (const char* role : {"queue", "partition_key", "payload"}) offer(role_for(role, c));
-        if (c.nullable || c.values.contains("")) offer(error_role(c));
-        if (c.starts_null()) offer(role_for("locked_by", c));
+        offer(error_role(c));
+        if (c.nullable) offer(role_for("locked_by", c));
+    }
+
+    // The answers follow from a column's type. Its owner may know better.
+    void list_free_roles() {
+        std::vector<std::string_view> free{
+            "status",    "queue",         "kind",      "payload",    "headers",    "priority",
+            "attempt",   "partition_key", "due_at",    "created_at", "started_at", "processed_at",
+            "failed_at", "locked_until",  "locked_by", "last_error", "order_by"};
+        std::erase_if(free, [&](auto role) { return settled(role) != nullptr; });
+        proposal_.notes.push_back(fmt::format(
+            "Any column may take any free role, even if no answer offers it. These are free: {}. To leave rows out, add a where with an SQL condition.",
+            fmt::join(free, ", ")));
     }
 
     void ask_about_time_zone() {

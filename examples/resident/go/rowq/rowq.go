@@ -269,7 +269,7 @@ func (w *worker) run(ctx context.Context, received message) {
 	job.mutex.Lock()
 	defer job.mutex.Unlock()
 	job.hasEnded = true
-	_ = w.send(with(report, Members{"type": "outcome"}))
+	_ = w.send(with(report, Members{"type": "outcome", "ready": true}))
 }
 
 // Drops the message if the job has ended, because it would apply to the next one.

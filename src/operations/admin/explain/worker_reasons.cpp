@@ -3,6 +3,7 @@
 #include "operations/admin/explain/situation.hpp"
 #include "storage/sql/text.hpp"
 
+#include <rowq/internal/similar_name.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
@@ -12,21 +13,6 @@
 namespace rowq::detail::admin {
 
 namespace {
-
-// The name that differs from `wanted` only by case or a typing error, or "".
-std::string similar_name(const std::string& wanted, const std::set<std::string>& names) {
-    constexpr std::size_t max_bytes = 255; // the comparison takes quadratic time
-    std::string nearest;
-    std::size_t bound = std::min<std::size_t>((wanted.size() + 1) / 3, 3) + 1;
-    for (const auto& name : names) {
-        if (std::max(name.size(), wanted.size()) > max_bytes) continue;
-        const auto distance = edit_distance(sql::lower(wanted), sql::lower(name));
-        if (distance >= bound) continue;
-        bound = distance;
-        nearest = name;
-    }
-    return nearest;
-}
 
 // Returns null unless every worker that could take the job has such a problem.
 const WorkerProblem* problem_of_all(const Situation& at, std::string_view code) {

@@ -1,26 +1,22 @@
 from typing import Any
 
 from django.core.management.commands import flush
-from django.db.models.signals import post_migrate
+from django.db import connections
 
 from rowq.django._tables import empty_tables
 
 
 class Command(flush.Command):  # type: ignore[misc]
-    """Django's command empties only the tables of models. `TransactionTestCase` calls it too."""
+    """Django's command empties only the tables of models. `TransactionTestCase` calls it too.
+
+    The jobs go first, because Django's command ends with a signal whose receivers may enqueue.
+    """
 
     def handle(self, **options: Any) -> None:
-        # If the user is asked first, only this signal tells that the answer was yes.
-        is_confirmed = not options["interactive"]
-
-        def confirm(**_: object) -> None:
-            nonlocal is_confirmed
-            is_confirmed = True
-
-        post_migrate.connect(confirm)
-        try:
-            super().handle(**options)
-        finally:
-            post_migrate.disconnect(confirm)
-        if is_confirmed:
-            empty_tables(options["database"])
+        name = connections[options["database"]].settings_dict["NAME"]
+        question = f'This deletes all data and jobs in "{name}" for good. Type "yes" to go on: '
+        if options["interactive"] and input(question) != "yes":
+            self.stdout.write("Flush cancelled.")
+            return
+        empty_tables(options["database"])
+        super().handle(**options | {"interactive": False})

@@ -188,9 +188,6 @@ Json step_call(const StepCommand& given, const Words& items) {
 
 // The status and the output are the details of a failure.
 Json report_of_attempt(std::size_t index, const CommandOutput& output) {
-    if (output.out.size() > max_value_bytes)
-        report_mistake(
-            "a step's output exceeds the limit of 1 MiB: print the location of large data instead");
     Json report{{"type", output.status == 0 ? "step_done" : "step_failed"}, {"index", index}};
     if (output.status == 0) {
         resident::put_bytes(report, "value", output.out);

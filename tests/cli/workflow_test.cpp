@@ -131,7 +131,7 @@ TEST_P(ScriptWorkflows, await_jobs_and_end_at_a_call_that_fails) {
     };
     expect_fatal("rowq job wait-for-jobs 999", "999");
     expect_fatal("rowq job sleep nap soon", "soon");
-    expect_fatal("rowq step big -- yes", "1 MiB");
+    expect_fatal("rowq step big -- yes", "the limit is 1048576");
     expect_fatal("rowq step outer -- rowq job sleep inner 1s", "one sequence");
     expect_fatal("rowq step a -- sleep 600 & rowq step b -- sleep 600", "--each");
     EXPECT_TRUE(lines("went_on").empty());

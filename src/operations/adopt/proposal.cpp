@@ -49,7 +49,7 @@ std::string cpp_status_values(const SettingValue& options) {
 
 std::string cpp_arguments(const Setting& setting) {
     const auto& options = setting.value;
-    std::string text = scalar(setting.column());
+    std::string text = scalar(options.is_null() ? options : SettingValue(setting.column()));
     if (options.contains("format")) {
         const std::string format =
             options.at("format").is_null() ? "?" : options.at("format").get<std::string>();

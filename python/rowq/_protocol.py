@@ -230,7 +230,9 @@ class Job:
         raise WorkflowError(message)
 
     def end(self, outcome: str, **members: object) -> None:
-        self._connection.end(self, {"type": "outcome", "outcome": outcome, "ready": True, **members})
+        self._connection.end(
+            self, {"type": "outcome", "outcome": outcome, "ready": True, **members}
+        )
 
     @contextlib.contextmanager
     def interruptible(self, is_allowed: bool) -> Iterator[None]:

@@ -68,7 +68,9 @@ class Task(Generic[P, R]):
             value = self.function(*args, **kwargs)
         finally:
             called_directly.reset(before)
-        return cast(R, _awaited_directly(self, value)) if type(value) is CoroutineType else value
+        return (
+            cast(R, _awaited_directly(self, value)) if isinstance(value, CoroutineType) else value
+        )
 
     def __reduce__(self) -> str:  # by name, like a function
         return self.function.__qualname__

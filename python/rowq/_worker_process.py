@@ -1,8 +1,10 @@
 """A resident process of `rowq-worker`. Its parent has the engine, and replaces it if necessary."""
 
+import faulthandler
 import os
 import signal
 import socket
+import sys
 import threading
 from collections import deque
 from collections.abc import Callable
@@ -24,6 +26,9 @@ def serve(app: App, threads: int) -> None:
     """Runs jobs until the parent closes the connections. `threads` is 0 for coroutines."""
     refuse_green_threads()
     _leave_stopping_to_parent()
+    if sys.version_info >= (3, 14) and faulthandler.is_enabled():
+        # A job's error has only the end of the output, from which C's stack would push Python's.
+        faulthandler.enable(2, c_stack=False)
     loop = EventLoop()
     loop.workers = offered = int(os.environ["ROWQ_WORKERS"])
     if threads == 1:

@@ -11,7 +11,7 @@ import sqlalchemy.orm
 
 import rowq
 from conftest import SOON, command, drain, on, sqlalchemy_url
-from test_transactions import TEXT, connected, every_client, ready
+from test_transactions import TEXT, connect_arguments, connected, every_client, ready
 
 
 @pytest.fixture
@@ -40,6 +40,7 @@ def write(connection, entry):
 @pytest.mark.parametrize("autocommit", [False, True])
 def test_the_writes_of_a_failed_attempt_are_rolled_back(app, url, database, driver, autocommit):
     attempts, is_async = [], "async" in driver or "aio" in driver
+    connect_arguments(url, driver)  # skips the test if the driver is missing
 
     def end_attempt(entry):
         attempts.append(entry)

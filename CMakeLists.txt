@@ -1,6 +1,8 @@
 cmake_minimum_required(VERSION 3.25)
-project(rowq VERSION 0.11.0 LANGUAGES CXX
+project(rowq VERSION 1.0.0 LANGUAGES CXX
     DESCRIPTION "Durable job queues in SQL tables")
+# CMake's own version can have only numbers. This one must match that in pyproject.toml.
+set(rowq_version ${PROJECT_VERSION}-rc.1)
 
 option(ROWQ_POSTGRES "Build the PostgreSQL driver" ON)
 option(ROWQ_MYSQL "Build the MySQL and MariaDB driver" ON)

@@ -31,7 +31,7 @@ class Rowq(ConanFile):
     exports_sources = "CMakeLists.txt", "LICENSE", "cmake/*", "include/*", "monitoring/*", "relay/*", "src/*"
 
     def set_version(self):
-        self.version = re.search(r"rowq VERSION (\S+)", load(self, f"{self.recipe_folder}/CMakeLists.txt"))[1]
+        self.version = re.search(r'\nversion = "(.+)"', load(self, f"{self.recipe_folder}/pyproject.toml"))[1]
 
     def validate(self):
         check_min_cppstd(self, 20)

@@ -57,7 +57,7 @@ rowq_target(rowq_cli)
 rowq_define_drivers(rowq_cli)
 set_target_properties(rowq_cli PROPERTIES
     OUTPUT_NAME rowq RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
-target_compile_definitions(rowq_cli PRIVATE ROWQ_VERSION="${PROJECT_VERSION}")
+target_compile_definitions(rowq_cli PRIVATE ROWQ_VERSION="${rowq_version}")
 target_link_libraries(rowq_cli PRIVATE rowq_cli_core CLI11::CLI11)
 if(NOT ROWQ_OPTIMIZE_CLI)   # halves its compile time
     foreach(target rowq_http rowq_cli_core rowq_cli)

@@ -34,7 +34,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/ TYPE INCLUDE COMPONENT developm
 configure_package_config_file(${PROJECT_SOURCE_DIR}/cmake/rowqConfig.cmake.in
     ${PROJECT_BINARY_DIR}/rowqConfig.cmake INSTALL_DESTINATION ${rowq_config_dir})
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/rowqConfigVersion.cmake
-    COMPATIBILITY SameMinorVersion)
+    COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/rowqConfig.cmake ${PROJECT_BINARY_DIR}/rowqConfigVersion.cmake
     DESTINATION ${rowq_config_dir} COMPONENT development)
 
@@ -58,7 +58,7 @@ rowq_install_pkg_config(rowq "${PROJECT_DESCRIPTION}" "${rowq_requires}" "${rowq
 foreach(name ${rowq_components})
     rowq_install_library(${rowq_public_${name}} rowq_${name}Targets)
     string(REPLACE "_" "-" module rowq_${name})
-    string(REPLACE "_" "-" requires "${rowq_${name}_base} = ${PROJECT_VERSION}")
+    string(REPLACE "_" "-" requires "${rowq_${name}_base} = ${rowq_version}")
     if(NOT BUILD_SHARED_LIBS)
         list(APPEND requires ${rowq_${name}_modules})
     endif()

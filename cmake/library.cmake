@@ -25,7 +25,7 @@ add_library(rowq STATIC ${rowq_sources})
 rowq_library(rowq)
 rowq_define_drivers(rowq)
 set_source_files_properties(${PROJECT_SOURCE_DIR}/src/foundation/base/version.cpp PROPERTIES
-    COMPILE_DEFINITIONS ROWQ_VERSION="${PROJECT_VERSION}")
+    COMPILE_DEFINITIONS ROWQ_VERSION="${rowq_version}")
 rowq_unity_by_folder(rowq ${PROJECT_SOURCE_DIR}/src)
 target_include_directories(rowq
     PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>

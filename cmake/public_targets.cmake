@@ -15,7 +15,7 @@ function(rowq_public_target name static)
         add_dependencies(${target} ${static})
         # Any release may change the ABI (docs/reference/compatibility.md), so each has its own
         # SONAME.
-        set_target_properties(${target} PROPERTIES OUTPUT_NAME ${static} VERSION ${PROJECT_VERSION}
+        set_target_properties(${target} PROPERTIES OUTPUT_NAME ${static} VERSION ${rowq_version}
             LINKER_LANGUAGE CXX LINK_DEPENDS ${exports})
         if(NOT APPLE)   # its linker has neither option
             target_link_options(${target} PRIVATE LINKER:--version-script=${exports}

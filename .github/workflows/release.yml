@@ -25,7 +25,6 @@ jobs:
         run: |
           version=${GITHUB_REF_NAME#v}
           grep -Fx "version = \"$version\"" pyproject.toml
-          grep -F "project(rowq VERSION $version " CMakeLists.txt
           grep -Fx "## $version" CHANGELOG.md
 
       - uses: mamba-org/setup-micromamba@v2

@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(order_service LANGUAGES CXX)
 
-find_package(rowq 0.11 REQUIRED)
+find_package(rowq 1.0 REQUIRED)
 find_package(Boost 1.74 REQUIRED CONFIG)
 find_package(GTest REQUIRED)
 find_package(PkgConfig REQUIRED)

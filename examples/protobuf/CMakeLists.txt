@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(payments LANGUAGES CXX)
 
-find_package(rowq 0.11 REQUIRED)
+find_package(rowq 1.0 REQUIRED)
 find_package(Protobuf REQUIRED)
 
 protobuf_generate_cpp(sources headers payment.proto)

@@ -75,8 +75,8 @@ public:
         config_.connect_timeout = limit;
         return *this;
     }
-    /// Sets the timeout for one database operation: a claim, a settlement or a whole push. Default:
-    /// 30 s.
+    /// Sets the timeout for one database operation: a claim, a settlement or a push. A large
+    /// `push_many()` gets it for each chunk. Default: 30 s.
     ///
     /// On timeout, a server connection is closed and a SQLite statement is interrupted. SQLite also
     /// waits this long for another process's lock, unless the URL sets `busy_timeout`. A settlement

@@ -35,6 +35,7 @@ constexpr std::array synonyms{
     Synonyms{"purge", "clear flush"},
     Synonyms{"redrive", "requeue replay"},
     Synonyms{"history", "log logs"},
+    Synonyms{"pause", "stop"},
     Synonyms{"resume", "unpause"},
     Synonyms{"init", "setup create install"},
     Synonyms{"ui", "dashboard web"},
@@ -96,12 +97,15 @@ std::string suggestion_for(const std::string& word, const CLI::App& command) {
 
 std::string explain_operand(const std::string& operand, const CLI::App& command) {
     const auto words = words_of(command);
+    // A URL, or a setting such as password=x, may hold a secret, so the error does not repeat it.
+    if (operand.find("://") != std::string::npos || operand.starts_with("sqlite:"))
+        return "unexpected argument: name the database with --db URL";
+    if (operand.find('=') != std::string::npos)
+        return "unexpected argument of the form NAME=VALUE: an option starts with --";
     const auto unexpected = fmt::format("unexpected argument \"{}\"", operand);
     if (command.get_option_no_throw("PAYLOAD") != nullptr)
         return unexpected +
                ": name a queue with --queue NAME, and quote each value that has spaces";
-    if (operand.find("://") != std::string::npos || operand.starts_with("sqlite:"))
-        return "unexpected argument: name the database with --db URL";
     if (words.contains("--exec"))
         return unexpected +
                ": write --exec 'COMMAND' for the handler, and --queue NAME for a queue";

@@ -58,7 +58,7 @@ rowq_install_pkg_config(rowq "${PROJECT_DESCRIPTION}" "${rowq_requires}" "${rowq
 foreach(name ${rowq_components})
     rowq_install_library(${rowq_public_${name}} rowq_${name}Targets)
     string(REPLACE "_" "-" module rowq_${name})
-    string(REPLACE "_" "-" requires "${rowq_${name}_base} = ${rowq_version}")
+    string(REPLACE "_" "-" requires "${rowq_${name}_base} = ${PROJECT_VERSION}")
     if(NOT BUILD_SHARED_LIBS)
         list(APPEND requires ${rowq_${name}_modules})
     endif()

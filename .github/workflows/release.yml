@@ -129,4 +129,5 @@ jobs:
           GH_REPO: ${{ github.repository }}
         run: |
           sha256sum --check SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." ./*
+          case $GITHUB_REF_NAME in *-*) candidate=true ;; *) candidate=false ;; esac
+          gh release create "$GITHUB_REF_NAME" --draft --prerelease=$candidate --verify-tag --notes "See CHANGELOG.md." ./*

@@ -56,7 +56,7 @@ struct RunRecord {
     std::string queue = {};                        ///< empty if the table has no queue column
     std::string kind = {};                         ///< empty if the job has none
     std::optional<std::string> partition_key = {}; ///< as text
-    std::optional<std::string> unique_key = {};    ///< see Publisher::push_unique()
+    std::optional<std::string> unique_key = {};    ///< see PushOptions::unique_key
     std::optional<std::int64_t> priority = {};     ///< empty without a `priority` column
     int attempt = 0;                            ///< counted from 1; 0 if unknown, and for an action
     RunOutcome outcome = RunOutcome::succeeded; ///< what has happened
@@ -180,7 +180,7 @@ struct HistorySettings {
 /// job is due at once, and has no part in the old one's workflow. Thread safe.
 ///
 /// @param run A record that was read with its contents.
-/// @return As Publisher::push_unique(). It is a duplicate if an unfinished job has the unique key.
+/// @return As Publisher::push(). It is a duplicate if an unfinished job has the unique key.
 /// @throws Error `invalid_config` if the record lacks some of the payload, or the table has no
 ///   payload column, or has a column whose value the history does not keep; otherwise as TextPublisher::push().
 ROWQ_API PushResult push_again(Broker& broker, const AnyTable& table, const RunRecord& run);

@@ -437,7 +437,7 @@ public:
         return with(detail::Role::shard, column, true);
     }
 
-    /// Sets the nullable column for the keys of Publisher::push_unique(): text, or `varbinary(255)`
+    /// Sets the nullable column for PushOptions::unique_key: text, or `varbinary(255)`
     /// on MySQL and MariaDB. The table also needs a nullable `bigint` column named `unique_slot`
     /// and a unique index; see docs/guides/unique-jobs.md. Workers refuse a description that
     /// omits them.

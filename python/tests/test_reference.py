@@ -2,7 +2,10 @@
 
 import inspect
 import os
+from importlib import metadata
 from pathlib import Path
+
+from packaging.version import Version
 
 import rowq
 from rowq.testing import TestQueue
@@ -56,3 +59,7 @@ def test_the_reference_is_up_to_date():
     if os.environ.get("ROWQ_UPDATE_GOLDEN"):
         PAGE.write_text(text)
     assert PAGE.read_text() == text
+
+
+def test_the_package_and_the_library_have_one_version():
+    assert Version(metadata.version("rowq")) == Version(rowq.__version__)

@@ -125,7 +125,7 @@ TEST_P(Adopt, offers_every_role_that_a_type_allows_and_a_filter) {
     questions();
     for (const char* part :
          {"# processed_at = \"seen\"", "# created_at = \"seen\"", "# status = { column = \"stage\"",
-          "# where = ?", "Any column may take any free role"})
+          "# where = ?", "tables.md"})
         expect_part(toml_, part);
 }
 

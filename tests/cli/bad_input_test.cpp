@@ -66,6 +66,8 @@ TEST_P(BadInput, typical_mistakes_get_a_hint_and_the_usage_of_their_command) {
              {"ls --status dead", "did you mean --state?"},
              {"push emails hello", "--queue NAME, and quote each value"},
              {"push emails hello", "usage: rowq push [OPTIONS] [PAYLOAD]"},
+             {"stop", "did you mean pause?"},
+             {"ls password=secret", "unexpected argument of the form NAME=VALUE"},
              {"pause emails", "write --queue emails"},
              {"stats postgresql://me:secret@host", "name the database with --db"},
              {"show", R"(see "rowq show --help")"}})

@@ -597,6 +597,17 @@ TEST_P(DurableSteps, are_retried_like_their_job_and_a_redrive_tries_the_last_one
     EXPECT_EQ(trace(), "a a a b b b b b");
 }
 
+TEST_P(DurableSteps, that_break_a_rule_report_one_failure) {
+    push("x");
+    run([&](Flow flow) {
+        step(flow, "a");
+        step(flow, "a");
+    });
+    EXPECT_EQ(fate(), dead);
+    workers.reset();
+    EXPECT_EQ(recorder->count(Event::Type::failed), 1U);
+}
+
 TEST_P(DurableSteps, that_fail_show_in_the_history_the_error_groups_and_the_events) {
     push("x");
     run([&](Flow flow) {

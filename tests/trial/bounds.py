@@ -4,14 +4,17 @@ import math
 from collections import defaultdict
 from typing import NamedTuple
 
-PROCESSES = 13  # twelve workers and the relay
-PROCESSES_IN_A_DEPLOY = PROCESSES + 4  # the largest service overlaps with its successor
+# These run rowq's engine: two Python supervisors, four C++ workers, that for Node.js and the relay.
+PROCESSES = 8
+PROCESSES_IN_A_DEPLOY = PROCESSES + 1  # a service overlaps with its successor, or the canary runs
+QUEUES = 2 * 3 + 4 + 1 + 1  # the sum of those that each process serves
+PYTHON_TASKS = 8 + 2  # each has Django's connection, and the limits allow this many sagas and mails
 
-# Twice what a Python process needs with Django, and three times what a native one needs.
-MIB = {"web": 150, "python": 150, "cpp": 64, "relay": 64}
+# Twice what a process needs with Django or Node.js, and three times what a native one needs.
+MIB = {"web": 150, "python": 150, "node": 200, "cpp": 64, "relay": 64}
 # A process has its threads and caches after a minute. This much more is left for fragmentation.
 WARM_UP_SECONDS = 60
-GROWTH_MIB = {"web": 32, "python": 16, "cpp": 8, "relay": 8}
+GROWTH_MIB = {"web": 32, "python": 16, "node": 48, "cpp": 8, "relay": 8}
 
 # Retention first looks at a step or an ended wait after an hour. It gets ten more minutes here.
 STEP_SECONDS = 3600 + 600
@@ -26,15 +29,32 @@ class Bound(NamedTuple):
 def connections(record):
     """A process has two, and one for a running job, and rowq opens a spare rather than wait.
 
-    A Python process may run more jobs, but the limits leave it one on average. PgBouncer opens no
-    more sessions than it has clients, and keeps them for ten minutes.
+    PgBouncer opens no more sessions than it has clients, and keeps them for ten minutes.
     """
-    samples, most = record["samples"], 4 * PROCESSES_IN_A_DEPLOY
+    samples, most = record["samples"], 4 * PROCESSES_IN_A_DEPLOY + PYTHON_TASKS
     yield Bound("PgBouncer", max(sample["clients"] for sample in samples), most)
     yield Bound("PgBouncer at rest", record["rest"]["clients"], 2 * PROCESSES)
-    yield Bound("PostgreSQL", max(sample.get("sessions", 0) for sample in samples), most)
+    sessions = (sample.get("sessions", 0) - sample.get("stalled", 0) for sample in samples)
+    yield Bound("PostgreSQL", max(sessions), most)
     own = sum(process["connections"] for process in record["rest"]["processes"])
     yield Bound("of orphans", record["rest"]["clients"] - own, 0)
+
+
+def stalled_sessions(record):
+    """A process abandons two sessions and two for each busy queue, and then starts no more writes.
+
+    It gets there once two statements have timed out in a row. A process that starts during the
+    stall begins afresh, and repeats that each time that it gives up.
+    """
+    for stall in (fault for fault in record["faults"] if fault["name"] == "stalled commits"):
+
+        def most(until, stall=stall):
+            samples = (one for one in record["samples"] if stall["start"] < one["time"] < until)
+            return max(sample["stalled"] for sample in samples)
+
+        yield Bound("at most", most(stall["end"]), 2 * PROCESSES + 2 * QUEUES + PYTHON_TASKS)
+        yield Bound("added late", most(stall["end"]) - most(stall["end"] - 40), PROCESSES)
+        yield Bound("lacking for a real stall", max(0, 2 - most(stall["end"])), 0)
 
 
 def memory(record):
@@ -64,11 +84,11 @@ def rows(record):
         "rowq_jobs": 2,  # the schedule goes on
         "outbox": 0,
         "rowq_tables": 2,
-        "rowq_migrations": record["samples"][0]["rows"]["rowq_migrations"],
+        "rowq_migrations": record["samples"][0]["rows"]["rowq_migrations"] + 1,
         "rowq_pauses": 0,
         "rowq_unique_windows": 0,
         "rowq_limits": 3,
-        "rowq_schedules": 2,  # a retired schedule keeps its row
+        "rowq_schedules": 3,  # a retired schedule keeps its row
         "rowq_cancel_requests": 0,
         "rowq_dead_letters": 0,
         "rowq_death_hooks": 0,
@@ -78,14 +98,15 @@ def rows(record):
         "rowq_workers": PROCESSES + min(kills, 8),
         # Two limits for each of four tenants, and one for all.
         "rowq_limit_usage": 2 * 4 + 1,
-        # Four queues, for a day.
-        "rowq_counters": 4 * min(math.ceil(seconds / 60) + 2, 24 * 60),
-        # A record for each run, for a week. An order has eight on average, and faults add some.
-        "rowq_history": 10 * orders + 2 * ticks,
-        # Django's results stay for a day, and so does a child's. A saga has up to nine steps.
-        "rowq_promises": 3 * orders + ticks + 9 * recent,
-        # A saga has up to two sleeps and a child, or a step's backoff.
-        "rowq_waits": 3 * recent,
+        # Six queues, for a day.
+        "rowq_counters": 6 * min(math.ceil(seconds / 60) + 2, 24 * 60),
+        # A record for each run, for a week. An order has twelve on average, and faults add some.
+        "rowq_history": 15 * orders + 2 * ticks,
+        # Django's results stay for a day, and so does a child's. A saga has up to ten steps, and a
+        # parcel five.
+        "rowq_promises": 3 * orders + ticks + 15 * recent,
+        # A saga has up to two sleeps and a child, or a step's backoff. A parcel has one sleep.
+        "rowq_waits": 4 * recent,
         "rowq_sweeps": 2,
         "rowq_wakeups": 2,  # workers delete them at once
     }

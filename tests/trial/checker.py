@@ -15,8 +15,18 @@ UNDO = {"reserve": [], "charge": ["release"], "ship": ["refund", "release"]}
 STEP_ORDER = [*FORWARD, "refund", "release"]
 
 CONCURRENCY, TENANT_CONCURRENCY = 5, 2
+CANARY_CONCURRENCY, CANARY_TENANT_CONCURRENCY = 8, 4
+CANARY_LINGERS = (
+    15  # its declarations end within 10 s, and the jobs that they have admitted soon after
+)
 MAIL_PER_SECOND, MAIL_BURST = 1, 1
 MAIL_DELAY = 5  # the service sees a job some seconds after its start, on a busy machine
+
+MAX_HANG = 5 + 5 + 5  # the timeout, --kill-after, and an allowance for a busy machine
+MAX_WAIT = 10  # ten polls
+RECOVERY = 20  # PgBouncer refuses logins for 15 s after an outage
+CATCHING_UP = 45  # that, and the time for the orders that have queued up meanwhile
+OUTAGES = ("restart", "crash", "stalled commits")
 
 
 class Checker:
@@ -27,7 +37,7 @@ class Checker:
         self.entries = _grouped(record["tables"]["entry"], lambda entry: entry["order_id"])
         self.calls = _grouped(record["calls"], lambda call: call["order"])
         self.events = _grouped(record["events"], lambda event: event["order"])
-        self.outages = [one for one in record["faults"] if one["name"] in ("restart", "crash")]
+        self.outages = [one for one in record["faults"] if one["name"] in OUTAGES]
 
     def checks(self):
         return {
@@ -35,9 +45,13 @@ class Checker:
             "nothing comes of an order that was rolled back": self.invented(),
             "no transactional effect is repeated": self.repeated(),
             "no saga takes both paths or goes back": self.sagas(),
+            "a saga has the steps of the releases that it ran on": self.changed_workflow(),
+            "a job that times out is stopped before its retry": self.timeouts(),
+            "no due job waits beside an idle worker": self.waits(),
             "events keep their order and their ids": self.event_order(),
             "limits hold": itertools.chain(self.concurrency(), self.rates()),
             "each scheduled run happens once": itertools.chain(self.books(), self.digests()),
+            "a canary's schedule ends with it": self.surveys(),
             "no program ends by itself, and all faults ran": self.programs(),
         }
 
@@ -73,6 +87,58 @@ class Checker:
             if steps != sorted(steps, key=STEP_ORDER.index):
                 yield f"order {id} has gone back to an earlier step: {steps}"
 
+    def changed_workflow(self):
+        """Only release 2 has the step "screen", which comes just before the charge."""
+        added, removed = self._fault("deploy 2"), self._fault("deploy 3")
+        for id, calls in self.calls.items():
+            screens = [call["start"] for call in calls if call["action"] == "screen"]
+            if any(not added["start"] < time < removed["end"] for time in screens):
+                yield f"order {id} was screened while release 2 was not running"
+            charges = [call["start"] for call in calls if call["action"] == "charge"]
+            if screens and charges and screens[-1] > charges[-1]:
+                yield f"order {id} was screened after its charge"
+            is_new = self.ordered[id]["time"] > added["end"]
+            if is_new and charges and charges[0] < removed["start"] and not screens:
+                yield f"order {id} was charged by release 2, but not screened"
+
+    def timeouts(self):
+        hung = [call for call in self.record["calls"] if call["status"] is None]
+        for action in {"invoice", "label"} - {call["action"] for call in hung}:
+            yield f"no call for the {action} has hung"
+        for call in hung:
+            if (length := call["end"] - call["start"]) > MAX_HANG:
+                yield f"the {call['action']} of order {call['order']} has hung for {length:.0f} s"
+        for call in self.record["calls"]:
+            if call.get("overlaps"):
+                yield f"the {call['action']} of order {call['order']} ran beside its hung call"
+
+    def waits(self):
+        """Three queues have no limit and always a free worker, so their jobs must start at once.
+
+        A job is excused if a fault may have caught it between its claim and its start, or if it is
+        behind the backlog of an outage. The jobs that come after a kill are not, although the
+        killed C++ jobs then come back as suspects.
+        """
+        spans = [(one["start"], one["end"] + CATCHING_UP) for one in self.outages]
+        spans += [
+            (one["start"], one["end"]) for one in self.record["faults"] if "kill" in one["name"]
+        ]
+        judged = {
+            id: due
+            for id, order in self.ordered.items()
+            if (due := order.get("accepted"))
+            and not any(start - MAX_WAIT < due < end for start, end in spans)
+        }
+        if len(judged) < 10:
+            yield f"only {len(judged)} orders have come at a calm moment"
+        for id, due in judged.items():
+            starts = [(call["action"], call["start"]) for call in self.calls[id]]
+            starts += [(entry["account"], entry["time"]) for entry in self.entries[id]]
+            for job in "deposit", "invoice", "label":
+                first = min((time for name, time in starts if name == job), default=due)
+                if first - due > MAX_WAIT:
+                    yield f"the {job} of order {id} has waited for {first - due:.0f} s"
+
     def event_order(self):
         for id, events in self.events.items():
             kinds = [event["kind"] for event in events]
@@ -83,11 +149,11 @@ class Checker:
 
     def concurrency(self):
         steps = [call for call in self.record["calls"] if call["action"] in [*STEP_ORDER, "screen"]]
-        if (peak := most_at_once(steps)) > CONCURRENCY:
-            yield f"{peak} sagas ran at once"
-        for tenant, calls in self._by_tenant(steps).items():
-            if (peak := most_at_once(calls)) > TENANT_CONCURRENCY:
-                yield f"{peak} sagas of {tenant} ran at once"
+        canary = self._fault("canary")
+        start, end = canary["start"], canary["end"] + CANARY_LINGERS
+        usual = [call for call in steps if not start < call["start"] < end]
+        yield from self._exceeded(usual, CONCURRENCY, TENANT_CONCURRENCY)
+        yield from self._exceeded(steps, CANARY_CONCURRENCY, CANARY_TENANT_CONCURRENCY)
 
     def rates(self):
         mails = [call for call in self.record["calls"] if call["action"] in ("receipt", "voucher")]
@@ -104,7 +170,7 @@ class Checker:
         yield from (
             f"the books of {time} were closed {n} times" for time, n in times.items() if n > 1
         )
-        deploy = self._last_deploy()
+        deploy = self._fault("deploy 3")
         before = _multiples(10, self.record["start"], deploy["start"])
         after = _multiples(6, deploy["end"], self.record["end"])
         for time in sorted((before | after) - set(times)):
@@ -124,11 +190,18 @@ class Checker:
         for time, ticks in runs.items():
             if len({tick["job"] for tick in ticks}) > 1:
                 yield f"the digest of {time} has had several jobs"
-            if time > self._last_deploy()["end"]:
+            if time > self._fault("deploy 3")["end"]:
                 yield f"the digest of {time} ran after its schedule was removed"
-        for time in _multiples(60, self.record["start"], self._last_deploy()["start"]) - set(runs):
+        for time in _multiples(60, self.record["start"], self._fault("deploy 3")["start"]) - set(
+            runs
+        ):
             if not any(fault["start"] - 60 < time < fault["end"] for fault in self.outages):
                 yield f"the digest of {time} did not run"
+
+    def surveys(self):
+        for tick in self._ticks("survey"):
+            if tick["time"] > self._fault("canary")["end"]:
+                yield f"the survey of {tick['time']} ran after the canary was withdrawn"
 
     def programs(self):
         """A worker that starts during an outage exits, as the production checklist says."""
@@ -136,18 +209,27 @@ class Checker:
         for exit in self.record["exits"]:
             if exit["asked"] and exit["status"] in (0, -signal.SIGTERM):
                 continue
-            # A start takes its time, and PgBouncer refuses logins for another 15 s.
+            # A start takes its time, so it may have begun before the outage.
             if not any(
-                one["start"] - 20 < exit["started"] < one["end"] + 20 for one in self.outages
+                one["start"] - 20 < exit["started"] < one["end"] + RECOVERY for one in self.outages
             ):
                 yield f"{exit['name']} has exited with status {exit['status']}"
-        # Only its supervisor sees a Python worker crash.
-        yield from filter(re.compile(r"has ended with signal (?!9 )").search, self.record["log"])
+        # Only its supervisor sees a resident process crash.
+        crash = re.compile(r"killed by signal (?!9 )|has exited with status (?!0|137)")
+        yield from filter(crash.search, self.record["log"])
+
+    def _exceeded(self, calls, limit, tenant_limit):
+        if (peak := most_at_once(calls)) > limit:
+            yield f"{peak} sagas ran at once, instead of {limit}"
+        for tenant, own in self._by_tenant(calls).items():
+            if (peak := most_at_once(own)) > tenant_limit:
+                yield f"{peak} sagas of {tenant} ran at once, instead of {tenant_limit}"
 
     def _expected(self, order):
         """Returns the effects that belong to a saved order, on the path that it has ended on."""
         id, state = order["id"], order["state"]
-        accounts, actions, events = ["deposit"], ["receipt"], ["placed"]
+        accounts, events = ["deposit", "postage"], ["placed"]
+        actions = ["receipt", "invoice", "label", "track"]
         if order["release"] >= 2 and id % 4 == 0:
             accounts, actions = [*accounts, "fee"], [*actions, "voucher"]
         if state != "placed":
@@ -176,9 +258,9 @@ class Checker:
     def _ticks(self, schedule):
         return [tick for tick in self.record["tables"]["tick"] if tick["schedule"] == schedule]
 
-    def _last_deploy(self):
+    def _fault(self, name):
         never = {"start": self.record["end"], "end": math.inf}
-        return next((one for one in self.record["faults"] if one["name"] == "deploy 3"), never)
+        return next((one for one in self.record["faults"] if one["name"] == name), never)
 
 
 def most_at_once(calls):

@@ -70,7 +70,7 @@ def create():
     for role in ["shop_owner", *ROLES]:
         query(f"CREATE ROLE {role} LOGIN", dbname="postgres")
     query("CREATE DATABASE shop OWNER shop_owner", dbname="postgres")
-    as_owner("init", "--with", "key-index")
+    as_owner("init")
     as_owner("init", "--table", "outbox", "--order", "key")
     subprocess.run(
         [sys.executable, "-m", "django", "migrate", "--run-syncdb", "--verbosity=0"],
@@ -86,6 +86,23 @@ def create():
     with (folder / "pgbouncer.ini").open("a") as settings:
         settings.write(f"stats_users = {PGBOUNCER['user']}\n")
     os.kill(int((folder / "pid").read_text()), signal.SIGHUP)
+
+
+def migrate():
+    """Adds an index to the job table, and then does what a migration of a later rowq may do."""
+    as_owner("init", "--with", "key-index")
+    for table in query("SELECT tablename FROM pg_tables WHERE tablename ~ '^rowq_(?!jobs)'"):
+        query(f"ALTER TABLE {table['tablename']} ADD COLUMN added_later text")
+    query(
+        "INSERT INTO rowq_migrations (schema_version, compatible_since)"
+        " SELECT max(schema_version) + 1, max(compatible_since) FROM rowq_migrations"
+    )
+
+
+def wait_for_standby(name):
+    """No standby exists, so any name but the empty one stalls all commits."""
+    query(f"ALTER SYSTEM SET synchronous_standby_names = '{name}'")
+    query("SELECT pg_reload_conf()")
 
 
 def shut_down():

@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import shlex
 import signal
 import socket
 import subprocess
@@ -14,8 +15,12 @@ from urllib.request import urlopen
 import database
 
 # The front end comes first, so that a new release enqueues kinds that no worker knows yet.
-# Each Python service has four worker processes, which makes twelve with those in C++.
-SERVICES = ["web", "python-1", "cpp-1", "cpp-2", "python-2", "cpp-3", "cpp-4", "relay"]
+SERVICES = ["web", "python-1", "cpp-1", "cpp-2", "python-2", "cpp-3", "cpp-4", "node", "relay"]
+PYTHON_FLAGS = {
+    "python-1": ["--workers", "6"],  # a process for each task
+    "python-2": ["--workers", "16", "--threads", "8"],
+    "python-canary": ["--workers", "2"],
+}
 PATIENCE = 300  # seconds for a start or a stop; only a program that is stuck needs them
 
 
@@ -45,6 +50,8 @@ class Instance:
         role, command = self._command()
         environment = database.django_environment(role)
         environment |= {"SHOP_RELEASE": str(self.release), "SHOP_SERVICES": self._services_url}
+        if self.name == "python-canary":
+            environment["SHOP_CANARY"] = "1"
         self.started = time.time()
         with self.log.open("a") as log:
             self.process = subprocess.Popen(
@@ -69,9 +76,10 @@ class Instance:
         if not self.process or self.process.returncode is not None:
             return []
         pids = [self.process.pid]
-        with contextlib.suppress(OSError):
-            for thread in Path(f"/proc/{self.process.pid}/task").iterdir():
-                pids += map(int, (thread / "children").read_text().split())
+        for pid in pids:  # it grows by each one's children
+            with contextlib.suppress(OSError):
+                for thread in Path(f"/proc/{pid}/task").iterdir():
+                    pids += map(int, (thread / "children").read_text().split())
         return pids
 
     def _command(self):
@@ -81,8 +89,15 @@ class Instance:
             case "web":
                 return "jobs_publisher", [sys.executable, "-m", "shop.serve", str(self._port)]
             case "python":  # declaring limits and schedules takes the operator's privileges
-                worker = [sys.executable, "-m", "django", "rowq_worker", "--workers", "32", "--threads", "8"]
-                return "jobs_operator", [*worker, "--queue", "orders", "--queue", "mail", *listen]
+                worker = [sys.executable, "-m", "django", "rowq_worker", *PYTHON_FLAGS[self.name]]
+                queues = ["--queue", "orders", "--queue", "mail", "--queue", "invoices"]
+                return "jobs_operator", [*worker, *queues, *listen]
+            case "node":
+                worker = [database.ROWQ, "work", "--db", worker_url, "--queue", "parcels", *listen]
+                carrier = database.BUILD / "library/carrier/carrier.mjs"
+                handler = ["--exec", f"node {shlex.quote(str(carrier))}", "--resident"]
+                flags = ["--workers", "16", "--processes", "2", "--timeout", "5s"]
+                return "jobs_worker", [*worker, *handler, *flags]
             case "cpp":
                 ledger = database.BUILD / "library/ledger/ledger"
                 return "jobs_worker", [ledger, worker_url, str(self.release)]
@@ -121,6 +136,13 @@ class Deployment:
             wait_until(new.is_ready, f"{name} is ready; see {new.log}")
             old, self.current[name] = self.current[name], new
             self._stop([old])
+
+    @contextlib.contextmanager
+    def canary(self):
+        canary = self._add("python-canary", self.current["python-1"].release)
+        wait_until(canary.is_ready, f"the canary is ready; see {canary.log}")
+        yield
+        self._stop([canary])
 
     def stop(self):
         self._stop(list(self.instances))

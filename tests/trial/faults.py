@@ -8,6 +8,10 @@ import time
 
 import database
 import psycopg
+from deployment import wait_until
+
+# Two statements can time out one after the other. After that, the sessions must stop growing.
+STALL_SECONDS = 110
 
 
 class Faults:
@@ -20,11 +24,15 @@ class Faults:
     def disturb(self):
         """Runs the large faults one after another. One that takes long delays the next."""
         plan = [
+            (0.05, "migration", database.migrate),
             (0.10, "restart", self._restart),
             (0.25, "deploy 2", lambda: self._deployment.roll_out(2)),
+            (0.33, "canary", self._try_canary),
             (0.42, "long transaction", self._hold_transaction),
             (0.62, "crash", self._crash),
+            (0.68, "stalled commits", self._stall_commits),
             (0.75, "deploy 3", lambda: self._deployment.roll_out(3)),
+            (0.80, "restock", lambda: database.as_owner("event", "send", "restocked")),
         ]
         if self._seconds >= 900:
             plan += [(0.18, "crash", self._crash), (0.88, "restart", self._restart)]
@@ -37,15 +45,19 @@ class Faults:
     def kill(self):
         """Kills a process every two minutes, and at least one of each sort, beside other faults."""
         victims = {
-            "Python worker": self._busy_python_worker,
-            "C++ worker": self._busy_cpp_worker,
+            "Python worker": lambda: self._caller_of("charge"),
+            "C++ worker": lambda: self._in_transaction("cpp"),
             "relay": self._busy_relay,
             "Python supervisor": lambda: self._pid_of("python-1"),
+            "Node.js worker": lambda: self._caller_of("track"),
+            "Python transaction": lambda: self._in_transaction("python"),
+            "Node.js supervisor": lambda: self._pid_of("node"),
         }
         count = max(len(victims), self._seconds // 120)
         for index, (name, find) in zip(range(count), itertools.cycle(victims.items())):
             self._wait_for(0.9 * (index + random.random()) / count)
-            self._run(f"kill {name}", lambda find=find: self._deployment.kill(find()))
+            victim = find()
+            self._run(f"kill {name}", lambda victim=victim: self._deployment.kill(victim))
 
     def _wait_for(self, share):
         time.sleep(max(0, self._start + share * self._seconds - time.time()))
@@ -58,13 +70,13 @@ class Faults:
 
     def _restart(self):
         """In a trial of an hour, the database stays down for longer than a lease."""
-        self._busy_python_worker()
+        self._caller_of("charge")
         database.shut_down()
         time.sleep(self._seconds / 80)
         database.crash_and_start()
 
     def _crash(self):
-        self._busy_cpp_worker()
+        self._in_transaction("cpp")
         database.crash_and_start()
 
     def _hold_transaction(self):
@@ -73,15 +85,29 @@ class Faults:
         if answer != "accepted":
             raise RuntimeError(f"the order of the long transaction is {answer}")
 
-    def _busy_python_worker(self):
-        self._services.last_caller = None
-        return _first(lambda: self._services.last_caller)
+    def _try_canary(self):
+        surveys = "SELECT time FROM shop_tick WHERE schedule = 'survey'"
+        raised = "SELECT queue FROM rowq_limits WHERE concurrency = 8"
+        with self._deployment.canary():
+            wait_until(lambda: database.query(raised), "the canary's limit applies")
+            wait_until(lambda: database.query(surveys), "the canary's schedule has run")
+            time.sleep(self._seconds / 30)
 
-    def _busy_cpp_worker(self):
+    def _stall_commits(self):
+        self._in_transaction("python")
+        database.wait_for_standby("absent")
+        time.sleep(STALL_SECONDS)
+        database.wait_for_standby("")
+
+    def _caller_of(self, action):
+        self._services.last_callers.pop(action, None)
+        return _first(lambda: self._services.last_callers.get(action))
+
+    def _in_transaction(self, program):
         def look():
             sql = "SELECT query FROM pg_stat_activity WHERE state = 'idle in transaction'"
             with contextlib.suppress(psycopg.OperationalError):
-                found = re.search(r"/\* process (\d+)", str(database.query(sql)))
+                found = re.search(rf"/\* {program} process (\d+)", str(database.query(sql)))
                 return found and int(found[1])
 
         return _first(look)

@@ -5,14 +5,16 @@ import json
 import random
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from urllib.error import HTTPError
 from urllib.request import urlopen
 
 QUIET_TENANTS = ["ada", "bob", "cyd"]
 SECONDS_BETWEEN_QUIET_ORDERS = 2
-BURST = (
-    25  # the orders of the noisy tenant, at the start of each minute; enough to reach its limits
-)
+# The orders of the noisy tenant at the start of each minute, which are enough to reach its limits.
+BURST = 25
+# Further orders wait, as before a web server's threads, so a stall does not add sessions for ever.
+REQUESTS_AT_ONCE = 8
 FATES = ["fine"] * 7 + ["no reserve", "no charge", "no ship", "flaky charge", "invalid"]
 
 
@@ -22,7 +24,7 @@ class Load:
         self._front_end = front_end  # returns the URL of the current release
         self._ids = itertools.count(1)
         self._fates = itertools.cycle(FATES)
-        self._requests = []
+        self._requests = ThreadPoolExecutor(REQUESTS_AT_ONCE)
         self._stopped = threading.Event()
 
     def run(self):
@@ -34,8 +36,7 @@ class Load:
                 for _ in range(BURST):
                     self._in_background("noisy")
                     time.sleep(0.1)
-        for request in self._requests:
-            request.join()
+        self._requests.shutdown()
 
     def stop(self):
         self._stopped.set()
@@ -47,7 +48,7 @@ class Load:
         self._orders[order["id"]] = order
         try:
             urlopen(f"{self._front_end()}/orders", json.dumps(order).encode(), hold + 180).close()
-            order["answer"] = "accepted"
+            order |= {"answer": "accepted", "accepted": time.time()}
         except HTTPError as error:
             if error.code == 422:
                 order["answer"] = "refused"
@@ -56,6 +57,4 @@ class Load:
         return order["answer"]
 
     def _in_background(self, tenant):
-        request = threading.Thread(target=self.place, args=(tenant, next(self._fates)), daemon=True)
-        request.start()
-        self._requests.append(request)
+        self._requests.submit(self.place, tenant, next(self._fates))

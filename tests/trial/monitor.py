@@ -24,14 +24,14 @@ class Monitor:
             time.sleep(3)
 
     def sample(self):
-        """While PostgreSQL is down, the sample has no `sessions` and no `rows`."""
+        """While PostgreSQL is down, the sample has no `sessions`, `stalled` and `rows`."""
         clients = database.query("SHOW CLIENTS", database.PGBOUNCER, "pgbouncer")
         pids = [client["remote_pid"] for client in clients if client["user"] in WORKER_ROLES]
         sample = {"time": time.time(), "clients": len(pids)}
         sample["processes"] = self._processes(Counter(pids))
         with contextlib.suppress(psycopg.OperationalError):
             sessions = database.query(
-                f"SELECT pid FROM pg_stat_activity WHERE usename IN {WORKER_ROLES}"
+                f"SELECT wait_event FROM pg_stat_activity WHERE usename IN {WORKER_ROLES}"
             )
             tables = database.query(
                 "SELECT tablename FROM pg_tables WHERE tablename ~ '^(rowq_|outbox)'"
@@ -40,6 +40,7 @@ class Monitor:
                 "(SELECT count(*) FROM {0}) AS {0}".format(table["tablename"]) for table in tables
             )
             sample |= {"sessions": len(sessions), "rows": database.query(f"SELECT {counts}")[0]}
+            sample["stalled"] = sum(one["wait_event"] == "SyncRep" for one in sessions)
         return sample
 
     def _processes(self, connections):

@@ -5,6 +5,7 @@ Both keep their own record, outside the database.
 
 import json
 import os
+import select
 import socket
 import threading
 import time
@@ -16,7 +17,8 @@ class Services(ThreadingHTTPServer):
     """Answers POST /ACTION/ORDER/PID after 200 ms, as the order's fate prescribes.
 
     It refuses only the first call. A saga that repeats the step after compensating would succeed,
-    and so visibly take both paths.
+    and so visibly take both paths. For every tenth order, it leaves the first call for an invoice
+    or a label unanswered. A call ends as soon as its caller has hung up.
     """
 
     request_queue_size = 128
@@ -25,32 +27,48 @@ class Services(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), _Request)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.calls = []
-        self.last_caller = None
+        self.last_callers = {}  # the process id for each action
         self._orders = orders
         self._seen = set()
+        self._hanging = {}  # the connection of each unanswered call
         self._lock = threading.Lock()
 
-    def answer(self, action, order, pid):
+    def answer(self, action, order, pid, connection):
         statuses = {f"no {action}": 402, f"flaky {action}": 503}
         with self._lock:
             first = (action, order) not in self._seen
             self._seen.add((action, order))
             status = statuses.get(self._orders[order]["fate"], 200) if first else 200
-            call = {"action": action, "order": order, "status": status, "start": time.time()}
+            hangs = first and action in ("invoice", "label") and order % 10 == 3
+            call = {"action": action, "order": order, "start": time.time()}
+            call["status"] = None if hangs else status
+            if earlier := self._hanging.get((action, order)):
+                call["overlaps"] = not _has_hung_up(earlier, 0)
+            if hangs:
+                self._hanging[action, order] = connection
             self.calls.append(call)
-            self.last_caller = pid
-        time.sleep(0.2)
-        call["end"] = time.time()
+            self.last_callers[action] = pid
+        _has_hung_up(connection, 120 if hangs else 0.2)
+        with self._lock:
+            call["end"] = time.time()
+            if hangs:
+                del self._hanging[action, order]
         return status
 
     def handle_error(self, request, client_address):
         """A killed worker leaves a broken connection, which is no error here."""
 
 
+def _has_hung_up(connection, seconds):
+    """A request has no body, so its connection becomes readable only when it is closed."""
+    return bool(select.select([connection], [], [], seconds)[0])
+
+
 class _Request(BaseHTTPRequestHandler):
     def do_POST(self):
         action, order, pid = self.path.split("/")[1:]
-        self.send_response(self.server.answer(action, int(order), int(pid)))
+        self.send_response(self.server.answer(action, int(order), int(pid), self.connection))
+        self.send_header("Content-Length", "0")
         self.end_headers()
 
     def log_message(self, *arguments):

@@ -21,6 +21,7 @@ def show(folder):
     passed = [judge(name, list(found)) for name, found in Checker(record).checks().items()]
     for name, measure in (
         ("connections", bounds.connections),
+        ("sessions with a stalled commit", bounds.stalled_sessions),
         ("memory in MiB", bounds.memory),
         ("rows at rest", bounds.rows),
     ):
@@ -54,18 +55,13 @@ def summarise(record):
 
     tables, calls = record["tables"], record["calls"]
     done = [(call["order"], call["action"]) for call in calls if call["status"] == 200]
-    last_call = {call["order"]: call["start"] for call in calls}
-    slowest = max(
-        (last_call.get(one["id"], 0) - one["time"] - one["hold"]) for one in record["orders"]
-    )
     cpu = {one["pid"]: one["cpu"] for sample in record["samples"] for one in sample["processes"]}
     cores = sum(cpu.values()) / (record["rest"]["time"] - record["start"])
     print(f"length   {record['end'] - record['start']:.0f} s; the shop has used {cores:.2f} cores")
     faults = counted(fault["name"] for fault in record["faults"])
     print(textwrap.fill(f"faults   {faults}", 118, subsequent_indent=" " * 9))
     print(f"orders   {counted(order['answer'] for order in record['orders'])}")
-    print(f"sagas    {counted(order['state'] for order in tables['order'])}", end="; ")
-    print(f"the slowest order has taken {slowest:.0f} s")
+    print(f"sagas    {counted(order['state'] for order in tables['order'])}")
     print(
         f"effects  {len(tables['entry'])} entries, {len(tables['tick'])} scheduled runs, "
         f"{len(calls)} calls ({repeats(done)} repeated), {len(record['events'])} events "

@@ -1,8 +1,8 @@
 """Runs a shop on rowq's release files through deploys and faults, and has the outcome checked.
 
-shop/ and ledger/ are the application, and deployment.py runs it. load.py places orders, outside.py
-plays the other systems, faults.py disturbs them all, and monitor.py measures. What they have seen
-goes into one record, which checker.py and bounds.py judge, and report.py prints.
+shop/, ledger/ and carrier/ are the application, and deployment.py runs it. load.py places orders,
+outside.py plays the other systems, faults.py disturbs them all, and monitor.py measures. What they
+have seen goes into one record, which checker.py and bounds.py judge, and report.py prints.
 """
 
 import json

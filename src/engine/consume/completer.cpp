@@ -135,6 +135,11 @@ bool Completer::settles_after_steps(
 }
 
 void Completer::drop(Job& job) noexcept {
+    // A handler's Delivery outlives its settlement. A second decision would report its failure again.
+    if (job.was_taken()) {
+        if (job.attachment() != nullptr) job.attachment()->close(false);
+        return;
+    }
     const auto decision = policy_.after_drop(job);
     if (settles_after_steps(job, decision, {})) return;
     auto held = job.take(decision);

@@ -93,6 +93,11 @@ std::unique_ptr<claim::ClaimedJob> Job::take(const Decision& decision, SettledCa
     return std::move(held_);
 }
 
+bool Job::was_taken() const {
+    const std::lock_guard lock(mutex_);
+    return !held_;
+}
+
 void Job::attach(std::shared_ptr<Attachment> attachment) noexcept {
     attachment_ = std::move(attachment);
     attached_.store(attachment_.get(), std::memory_order_release);

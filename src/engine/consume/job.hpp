@@ -110,6 +110,7 @@ public:
     // null and change nothing. callback: called with the result of the settlement.
     [[nodiscard]] std::unique_ptr<claim::ClaimedJob> take(
         const Decision& decision, SettledCallback callback = {});
+    [[nodiscard]] bool was_taken() const;
     [[nodiscard]] const Decision& decision() const noexcept { return decision_; } // after take()
     // Only the caller that took the claim may call this, before it sends the settlement.
     void amend(Decision decision) noexcept { decision_ = std::move(decision); }

@@ -15,9 +15,14 @@ namespace rowq::detail {
 //     static const auto& query = never_destroyed<Query>("COMMIT");
 //
 // Prefer constexpr data where the type allows it.
+#pragma GCC diagnostic push
+#if __GNUC__ >= 13 // it assumes that the result may refer to a temporary argument
+#pragma GCC diagnostic ignored "-Wdangling-reference"
+#endif
 template <class T, class... Arguments>
 [[nodiscard]] T& never_destroyed(Arguments&&... arguments) {
     return *std::make_unique<T>(std::forward<Arguments>(arguments)...).release();
 }
+#pragma GCC diagnostic pop
 
 } // namespace rowq::detail

@@ -95,7 +95,6 @@ public:
         settle_order();
         ask_about_other_columns();
         if (!is_own_table()) ask_about_table();
-        if (!proposal_.questions.empty()) list_free_roles();
         return std::move(proposal_);
     }
 
@@ -453,18 +452,6 @@ private:
         for (const char* role : {"queue", "partition_key", "payload"}) offer(role_for(role, c));
         offer(error_role(c));
         if (c.nullable) offer(role_for("locked_by", c));
-    }
-
-    // The answers follow from a column's type. Its owner may know better.
-    void list_free_roles() {
-        std::vector<std::string_view> free{
-            "status",    "queue",         "kind",      "payload",    "headers",    "priority",
-            "attempt",   "partition_key", "due_at",    "created_at", "started_at", "processed_at",
-            "failed_at", "locked_until",  "locked_by", "last_error", "order_by"};
-        std::erase_if(free, [&](auto role) { return settled(role) != nullptr; });
-        proposal_.notes.push_back(fmt::format(
-            "Any column may take any free role, even if no answer offers it. These are free: {}. To leave rows out, add a where with an SQL condition.",
-            fmt::join(free, ", ")));
     }
 
     void ask_about_time_zone() {

@@ -24,7 +24,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Entry, order, cents)
 // statement tells the trial which process to kill.
 void book(const Entry& entry, const rowq::Delivery& delivery, rowq::Tx& tx) {
     tx.run(
-        "INSERT INTO shop_entry (order_id, account, cents) VALUES ($1, $2, $3) /* process " +
+        "INSERT INTO shop_entry (order_id, account, cents, time)"
+        " VALUES ($1, $2, $3, extract(epoch FROM now())) /* cpp process " +
             std::to_string(getpid()) + " */",
         entry.order, std::string(delivery.kind()), entry.cents);
     std::this_thread::sleep_for(200ms);
@@ -32,11 +33,11 @@ void book(const Entry& entry, const rowq::Delivery& delivery, rowq::Tx& tx) {
         throw std::runtime_error("a planned failure after the write");
 }
 
-void close_books(const nlohmann::json&, const rowq::Delivery& delivery, rowq::Tx& tx) {
+void tick(const nlohmann::json&, const rowq::Delivery& delivery, rowq::Tx& tx) {
     const auto run = rowq::ScheduledRun::from_headers(delivery.headers()).value();
     const auto time = std::chrono::floor<std::chrono::seconds>(run.time);
     tx.run(
-        "INSERT INTO shop_tick (schedule, time, job) VALUES ('books', $1, '')",
+        "INSERT INTO shop_tick (schedule, time, job) VALUES ($1, $2, '')", run.schedule,
         time.time_since_epoch().count());
 }
 
@@ -52,15 +53,17 @@ int main(int argc, char** argv) try {
 
     rowq::Kinds kinds;
     kinds.add("deposit", book);
-    kinds.add("close-books", close_books);
+    kinds.add("tick", tick);
     kinds.add(
         "commission", [entries](const Entry& entry, const rowq::Delivery& delivery, rowq::Tx& tx) {
             entries.push(tx, entry, {.kind = "tax"});
             book(entry, delivery, tx);
         });
     kinds.add("tax", book);
+    kinds.add("postage", book);
     if (release >= 2) kinds.add("fee", book);
-    broker.subscribe(jobs, "ledger", kinds);
+    // With so few attempts, the job of a killed process comes back as a suspect.
+    broker.subscribe(jobs, "ledger", kinds).max_attempts(3);
 
     broker.run();
 } catch (const std::exception& error) {

@@ -15,6 +15,7 @@ class Entry(models.Model):
     order_id = models.BigIntegerField()
     account = models.TextField()
     cents = models.IntegerField()
+    time = models.FloatField()
 
 
 class Tick(models.Model):

@@ -18,6 +18,6 @@ DATABASES = {
     }
 }
 TASKS = {
-    "default": {"BACKEND": "rowq.django.Backend", "QUEUES": ["orders", "mail"]},
+    "default": {"BACKEND": "rowq.django.Backend", "QUEUES": ["orders", "mail", "invoices"]},
     "outbox": {"BACKEND": "rowq.django.Backend", "OPTIONS": {"TABLE": "outbox", "ORDER": "key"}},
 }

@@ -1,22 +1,23 @@
 """The shop's saga, tasks, limits and schedules."""
 
 import os
+import time
 from datetime import datetime
 from urllib.error import HTTPError
 from urllib.request import urlopen
 
-from django.db import transaction
+from django.db import connection
 from django.tasks import task
 
 import rowq
 from rowq.django import get_app, options, schedule
 
-from . import RELEASE
-from .models import Entry, Order, Tick
+from . import IS_CANARY, RELEASE
+from .models import Order, Tick
 
 app = get_app()
-app.limit("orders", concurrency=5)
-app.limit("orders", concurrency=2, per_partition_key=True)
+app.limit("orders", concurrency=8 if IS_CANARY else 5)
+app.limit("orders", concurrency=4 if IS_CANARY else 2, per_partition_key=True)
 app.limit("mail", rate="1/s", per_partition_key=True)
 
 
@@ -42,29 +43,40 @@ def publish(event: str, order: int) -> None:
     get_app("outbox").external(event).using(partition_key=order).push(order=order)
 
 
-@transaction.atomic
-def close(order: int, state: str) -> None:
-    """A Python task cannot write in its job's transaction, so the state guards against a repeat.
+def close(order: int, cents: int, state: str) -> None:
+    """Runs in its step's transaction, and has no guard against a repeat.
 
-    The guard lets the other state through, so that a saga that takes both paths books both.
+    The pause follows the writes, so that a kill finds something to roll back. The comment in the
+    last statement tells the trial which process to kill.
     """
-    if Order.objects.filter(id=order).exclude(state=state).update(state=state):
-        Entry.objects.create(order_id=order, account=state, cents=Order.objects.get(id=order).cents)
-        publish(state, order)
+    Order.objects.filter(id=order).update(state=state)
+    publish(state, order)
+    with connection.cursor() as cursor:
+        cursor.execute(
+            "INSERT INTO shop_entry (order_id, account, cents, time)"
+            f" VALUES (%s, %s, %s, extract(epoch FROM now())) /* python process {os.getpid()} */",
+            [order, state, cents],
+        )
+    time.sleep(0.2)
 
 
 @app.task(queue="orders")
 def fulfil(order: int, cents: int) -> None:
     job = rowq.current_job()
     patiently = job.using(max_attempts=10, retry_on=OSError)
+    once = job.using(connection=connection)
     undo = []
     try:
         patiently.step("reserve", call, "reserve", order)
         undo.append("release")
-        if RELEASE >= 2 and job.added("screen"):
+        if RELEASE == 2 and job.added("screen"):
             patiently.step("screen", call, "screen", order)
+        if RELEASE == 3:
+            job.removed("screen")
         patiently.step("charge", call, "charge", order)
         undo.append("refund")
+        if order % 20 == 7:  # the trial sends this event after its last deploy
+            job.wait_for_event("restocked")
         job.sleep("packing", 3)
         patiently.step("ship", call, "ship", order)
     except rowq.StepFailed as failure:
@@ -73,10 +85,15 @@ def fulfil(order: int, cents: int) -> None:
         for action in reversed(undo):
             patiently.step(action, call, action, order)
         job.sleep("before the apology", 10)  # the replay must take this path again
-        job.step("cancel", close, order, "cancelled")
+        once.step("cancel", close, order, cents, "cancelled")
     else:
         job.push("commission", [ledger_job("commission").prepare(order=order, cents=cents)])
-        job.step("complete", close, order, "shipped")
+        once.step("complete", close, order, cents, "shipped")
+
+
+@app.task(queue="invoices", timeout=5)
+def invoice(order: int) -> None:
+    call("invoice", order)
 
 
 def mail_task(**more):
@@ -111,11 +128,13 @@ if RELEASE >= 2:
 @options(max_attempts=25)
 def digest():
     job = rowq.current_job()
-    time = datetime.fromisoformat(job.headers["rowq_scheduled_at"]).timestamp()
-    Tick.objects.create(schedule="digest", time=time, job=job.id)
+    due = datetime.fromisoformat(job.headers["rowq_scheduled_at"]).timestamp()
+    Tick.objects.create(schedule="digest", time=due, job=job.id)
 
 
-books = ledger_job("close-books").prepare()
-app.schedule("books", books, every=10 if RELEASE < 3 else 6, missed="all")
+tick = ledger_job("tick").prepare()
+app.schedule("books", tick, every=10 if RELEASE < 3 else 6, missed="all")
 if RELEASE < 3:
     schedule("digest", digest, cron="* * * * *")
+if IS_CANARY:
+    app.schedule("survey", tick, every=4)

@@ -3,7 +3,7 @@
 import json
 import time
 
-from django.db import transaction
+from django.db import connection, transaction
 from django.http import HttpResponse
 from django.urls import path
 
@@ -20,6 +20,12 @@ def place(request):
     tasks.fulfil.using(partition_key=tenant).push(order, cents)
     tasks.confirm.enqueue(tenant, order)
     tasks.ledger_job("deposit").push(order=order, cents=cents)
+    tasks.invoice.push(order)
+    with connection.cursor() as cursor:  # as an application in any other language would
+        cursor.execute(
+            "INSERT INTO rowq_jobs (queue, kind, payload) VALUES ('parcels', 'parcel', %s)",
+            [json.dumps({"order": order, "cents": cents})],
+        )
     if RELEASE >= 2 and order % 4 == 0:
         tasks.send_voucher.enqueue(tenant, order)
         tasks.ledger_job("fee").push(order=order, cents=cents)

@@ -48,6 +48,7 @@ constexpr std::array synonyms{
     Synonyms{"--post", "--url --webhook"},
     Synonyms{"--db", "--database --database-url --url --dsn -d"},
     Synonyms{"--max-attempts", "--retries --max-retries --attempts --tries"},
+    Synonyms{"--listen", "--port --bind"},
     Synonyms{"--drain", "--once --burst"},
     Synonyms{"--state", "--status --failed --dead"},
     Synonyms{"--kind", "--type --task"},
@@ -102,14 +103,23 @@ std::string explain_operand(const std::string& operand, const CLI::App& command)
         return "unexpected argument: name the database with --db URL";
     if (operand.find('=') != std::string::npos)
         return "unexpected argument of the form NAME=VALUE: an option starts with --";
-    const auto unexpected = fmt::format("unexpected argument \"{}\"", operand);
+    if (operand == "help") return "there is no command \"help\": did you mean --help?";
+    auto unexpected = fmt::format("unexpected argument \"{}\"", operand);
+    const auto lacks = [&](const char* flag) {
+        const auto* option = command.get_option_no_throw(flag);
+        return option != nullptr && option->count() == 0;
+    };
+    if (lacks("--cron") && lacks("--every"))
+        return unexpected + ": give the times with --cron 'EXPRESSION' or --every DURATION";
     if (command.get_option_no_throw("PAYLOAD") != nullptr)
         return unexpected +
                ": name a queue with --queue NAME, and quote each value that has spaces";
     if (words.contains("--exec"))
         return unexpected +
                ": write --exec 'COMMAND' for the handler, and --queue NAME for a queue";
-    if (words.contains("--queue"))
+    const bool is_number = !operand.empty() && operand.front() >= '0' && operand.front() <= '9';
+    if (is_number && lacks("--rate")) return unexpected + ": write --concurrency N, or --rate N/s";
+    if (lacks("--queue"))
         return fmt::format("{}: for a queue, write --queue {}", unexpected, shell_word(operand));
     return unexpected;
 }

@@ -16,20 +16,16 @@ class ProgressLine {
 public:
     explicit ProgressLine(const GlobalOptions& globals)
         : is_wanted_(!globals.quiet && isatty(STDERR_FILENO) != 0) {}
-    ~ProgressLine() {
-        if (is_shown_) print_error("\r\033[K");
-    }
+    ~ProgressLine() { erase_status(); }
     ProgressLine(const ProgressLine&) = delete;
     ProgressLine& operator=(const ProgressLine&) = delete;
 
-    void show(const std::string& text) {
-        is_shown_ = is_wanted_;
-        if (is_shown_) print_error("\r" + text);
+    void show(const std::string& text) const {
+        if (is_wanted_) print_status(text);
     }
 
 private:
     bool is_wanted_;
-    bool is_shown_ = false;
 };
 
 } // namespace rowq::cli

@@ -84,6 +84,7 @@ private:
 };
 
 constinit StandardStream standard_output(STDOUT_FILENO), standard_error(STDERR_FILENO);
+constinit std::atomic<bool> shows_status = false;
 
 // Blocks or unblocks the signals in this thread, and returns them as a set.
 sigset_t mask_signals(int how, std::initializer_list<int> signals) {
@@ -148,13 +149,26 @@ private:
 void limit_writes_after_stop_signal() { static StopSignalThread thread; }
 
 bool print_unbuffered(std::string_view text) {
+    if (!text.empty()) erase_status();
     const auto result = standard_output.write(text);
     if (result == StandardStream::Result::failed)
         throw std::runtime_error("standard output cannot be written: is it closed or full?");
     return result == StandardStream::Result::written;
 }
 
-void print_error(std::string_view text) noexcept { standard_error.write(text); }
+void print_error(std::string_view text) noexcept {
+    if (!text.empty()) erase_status();
+    standard_error.write(text);
+}
+
+void print_status(std::string_view text) {
+    standard_error.write("\r" + std::string(text) + "\033[K");
+    shows_status = true;
+}
+
+void erase_status() noexcept {
+    if (shows_status.exchange(false)) standard_error.write("\r\033[K");
+}
 
 void print_log(LogFormat format, const LogLine& line) noexcept try {
     print_error(format_log_line(format, Clock().now(), line) + '\n');

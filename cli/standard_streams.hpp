@@ -28,4 +28,9 @@ bool print_unbuffered(std::string_view text);
 void print_error(std::string_view text) noexcept;
 void print_log(LogFormat format, const LogLine& line) noexcept;
 
+// Shows a line on standard error, which must be a terminal. The next output of any function here
+// erases it. Thread safe.
+void print_status(std::string_view text);
+void erase_status() noexcept;
+
 } // namespace rowq::cli

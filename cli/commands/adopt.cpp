@@ -43,8 +43,8 @@ void run(const GlobalOptions& globals, const AdoptCommand& command) {
     flush_output();
     if (!proposal.questions.empty() && !globals.json && !globals.quiet)
         print_error(
-            "rowq: answer the open questions in the description before you use it: " +
-            std::to_string(proposal.questions.size()) + "\n");
+            "rowq: before you use the description, answer its open questions (" +
+            std::to_string(proposal.questions.size()) + ")\n");
 }
 
 } // namespace

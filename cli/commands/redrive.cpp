@@ -104,7 +104,7 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
     if (moved >= named) return;
     const bool needs_origin = !table.dead_letters.empty() && table.has_queues && !command.to;
     throw std::runtime_error(fmt::format(
-        "{} of {} jobs were not moved, since they are not {} or are running, "
+        "{} of {} jobs were not moved, since they are missing, not {}, running, "
         "locked or finished{}",
         named - moved, named, jobs.dead_letter.empty() ? "dead" : "in " + jobs.dead_letter,
         needs_origin ? ", or need --to" : ""));

@@ -56,16 +56,13 @@ bool WorkObserver::logs(LogLevel level) const noexcept {
 }
 
 void WorkObserver::log(const LogLine& line) const noexcept {
-    if (!logs(line.level)) return;
-    if (progress_) print_error("\r\033[K"); // clears the running summary
-    print_log(format_, line);
+    if (logs(line.level)) print_log(format_, line);
 }
 
 void WorkObserver::print(const Event& event) const {
     const bool is_opened = event.type == Event::Type::opened;
     if (logs(is_opened ? LogLevel::debug : log_level_of(event))) log(log_line_of(event));
-    if (progress_ && event.type == Event::Type::settled)
-        print_error(fmt::format("\r{}   ", summary()));
+    if (progress_ && event.type == Event::Type::settled) print_status(summary());
 }
 
 void WorkObserver::print_json(const Event& event) {

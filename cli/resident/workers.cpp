@@ -149,7 +149,7 @@ Workers::WorkerPtr Workers::acquire(Time deadline, const std::function<bool()>& 
         const auto has_turn = [&] { return turn == turns_.begin() && !free_.empty(); };
         while (!changed_.wait_for(lock, tick, has_turn) && !gives_up() && Clock::now() < deadline) {
         }
-        const auto worker = has_turn() ? free_.front() : nullptr;
+        auto worker = has_turn() ? free_.front() : nullptr;
         turns_.erase(turn);
         if (!turns_.empty()) changed_.notify_all();
         if (!worker) return nullptr;

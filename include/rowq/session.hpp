@@ -101,9 +101,7 @@ public:
     /// A `PGconn*`, `MYSQL*` or `sqlite3*` with its header in `rowq/native/`, or the transaction
     /// or connection of another library with its header in `rowq/bridges/`.
     template <detail::NativeConnection Connection>
-    Session(
-        Connection&&
-            connection) // NOLINT(google-explicit-constructor, bugprone-forwarding-reference-overload)
+    Session(Connection&& connection) // NOLINT(bugprone-forwarding-reference-overload)
         : target_{.native = detail::SessionOf<std::remove_cvref_t<Connection>>::of(connection)} {}
     /// Your own adapter for any other client.
     Session(ClientSession& client) noexcept // NOLINT(google-explicit-constructor)

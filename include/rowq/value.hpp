@@ -74,8 +74,10 @@ public:
 
     /// Compares two ids.
     friend bool operator==(const Id&, const Id&) = default;
+    // NOLINTBEGIN(modernize-use-nullptr): clang-tidy 14 misreads the implicit comparison with 0
     /// Orders two ids.
     friend std::strong_ordering operator<=>(const Id&, const Id&) = default;
+    // NOLINTEND(modernize-use-nullptr)
 
 private:
     friend struct std::hash<Id>;

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import select
 import signal
 import stat
 import subprocess
@@ -101,6 +102,30 @@ outcome['result'] = ' '.join(call('push', jobs=[one])['outcomes'][0] for _ in 'a
                 one.chmod(0o777)
             code = f"import os, socket; os.setuid(65534); s = socket.socket(1); s.connect({str(path)!r}); assert not s.recv(1)"
             subprocess.run([sys.executable, "-c", code], check=True, timeout=SOON)
+
+
+class Terminal(ResidentTest):
+    def test_output_does_not_run_into_the_summary(self):
+        screen, terminal = os.openpty()
+        self.addCleanup(os.close, screen)
+        self.addCleanup(os.close, terminal)
+        self.rowq("push", "first")
+        self.rowq("push", "second")
+        command = "grep -q first || { until [ -e go-second ]; do sleep 0.02; done; echo hello; }"
+        worker = subprocess.Popen([self.program, "--table", self.table, "work", "--exec", command],
+                                  cwd=self.folder, env=self.environment, stdout=terminal, stderr=terminal)
+        self.addCleanup(lambda: (worker.kill(), worker.wait()))
+
+        def read_until(text):
+            shown = ""
+            while text not in shown:
+                self.assertTrue(select.select([screen], [], [], SOON)[0], shown)
+                shown += os.read(screen, 4096).decode()
+            return shown
+
+        read_until("0 dead")
+        self.unblock("second")
+        self.assertIn("\r\x1b[K[job 2] hello", read_until("hello"))
 
 
 class Stopping(ResidentTest):

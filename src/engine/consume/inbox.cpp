@@ -81,7 +81,7 @@ bool Inbox::closed() {
 } // namespace consume
 
 ReceiverCore::ReceiverCore(Subscription subscribed)
-    : subscription(std::move(subscribed)), inbox_(std::make_shared<consume::Inbox>()) {
+    : subscription(subscribed), inbox_(std::make_shared<consume::Inbox>()) {
     Access::options(subscription).inbox = inbox_;
     subscription.workers(consume::Inbox::unknown_workers);
 }

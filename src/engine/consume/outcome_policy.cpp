@@ -273,7 +273,7 @@ std::optional<Decision> OutcomePolicy::after_halt(
 
 Decision OutcomePolicy::after_postponement(const Job& job, const Postponed& postponed) const {
     if (!postponed.outcome) return {};
-    const Decision decision{
+    Decision decision{
         postponed.outcome, Reason::postponed, queue_.due_time(postponed.outcome->delay())};
     if (!postponed.failure) return decision;
     return with_failure(decision, job, job.attempt(), recorded_text(*postponed.failure));

@@ -56,6 +56,7 @@ struct CallName {
     }
     [[nodiscard]] std::string label() const;     // "mail", or "mail[17]" with a key
     [[nodiscard]] std::string described() const; // for messages, as in `step "mail"`
+    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads the implicit comparison with 0
     friend auto operator<=>(const CallName&, const CallName&) = default;
 };
 

@@ -44,7 +44,7 @@ Store::Store(
       timeline_(timeline_of(database_)),
       // A TestBroker plans all its stops by one clock.
       clock_(broker_clock && timeline_.is_simulated() ? broker_clock : std::move(clock)),
-      broker_clock_(broker_clock ? std::move(broker_clock) : clock_),
+      broker_clock_(broker_clock ? broker_clock : clock_),
       notifier_(std::move(notifier)),
       described_(std::move(table)) {}
 

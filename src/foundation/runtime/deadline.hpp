@@ -29,6 +29,7 @@ public:
     [[nodiscard]] Deadline operator+(Duration more) const noexcept {
         return Deadline(time_ + more);
     }
+    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads the implicit comparison with 0
     [[nodiscard]] auto operator<=>(const Deadline&) const = default;
 
     // Like wait_until() of the condition variable `changed`.

@@ -119,7 +119,7 @@ struct OutputForm {
         text +=
             "\n" +
             paragraph(
-                "This description cannot be used until the questions below are answered. For each, uncomment the answer that applies, if any, replace any ? in it, and delete the question's line. The answers are possibilities, not recommendations. Any column may take any free role, even if no answer offers it; docs/reference/tables.md lists the roles. rowq ignores a column that gets no answer. If a column must keep some rows from running, add a where with an SQL condition.");
+                "This description cannot be used until the questions below are answered. For each, uncomment the answer that applies, if any, replace any ? in it with a value, such as \"60s\" for a lease or \"archived = false\" for a where, and delete the question's line. The answers are possibilities, not recommendations. Any column may take any free role, even if no answer offers it; docs/reference/tables.md lists the roles. rowq ignores a column that gets no answer. If a column must keep some rows from running, add a where with an SQL condition.");
         for (const auto& open : proposal.questions) {
             text += "\n\n" + question(open);
             std::istringstream evidence(open.evidence);
@@ -135,7 +135,7 @@ struct OutputForm {
             text +=
                 "\n" +
                 paragraph(
-                    "To see the effect of your answers and the indexes that they need, use rowq work --dry-run.");
+                    "To see the effect of your answers and the indexes that they need, use rowq work --config FILE --table NAME --dry-run.");
         for (const auto& note : proposal.notes) text += "\n" + paragraph(note);
         if (!proposal.preview) return text;
         text += "\n";

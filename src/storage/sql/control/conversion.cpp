@@ -51,6 +51,7 @@ std::vector<std::string> plain_updates(const ControlSql& control) {
         "DELETE FROM {rowq}_migrations WHERE schema_version > 1",
         // A table without a registration had a row for the mark of the data format.
         "DELETE FROM {rowq}_tables WHERE claim = '+format-2'",
+        // NOLINTNEXTLINE(bugprone-suspicious-missing-comma): one statement on four lines
         "UPDATE {rowq}_tables SET claim = REPLACE(REPLACE(claim, '+format-2', ''), '+unique-keys', ''),"
         " job_order = CASE job_order WHEN 'strict' THEN 'queue' WHEN 'relaxed' THEN 'queue-relaxed'"
         " WHEN 'strict-skip-dead' THEN 'queue-skip-dead' WHEN 'none' THEN NULL"

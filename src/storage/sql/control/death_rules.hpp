@@ -16,6 +16,7 @@ struct HookedKind {
     std::string queue; // empty: any
     std::string kind;
 
+    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads the implicit comparison with 0
     friend auto operator<=>(const HookedKind&, const HookedKind&) = default;
 };
 

@@ -259,7 +259,9 @@ logging.config.dictConfig({"version": 1})
 """)
     app.external("divide").push()
     assert start("rowq-worker", "quiet", "--workers", 1, "--drain", *flags).wait(SOON) == 0
-    assert re.search("(?s)division by zero.*failed on attempt 1", Path("log").read_text())
+    log = Path("log").read_text()  # two processes write it, in any order
+    assert "division by zero" in log
+    assert "failed on attempt 1" in log
 
 
 def test_gevent_is_refused(url):

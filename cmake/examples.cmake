@@ -57,6 +57,8 @@ foreach(source ${examples})
 endforeach()
 foreach(bridge ${rowq_bridges})
     rowq_example(${PROJECT_SOURCE_DIR}/examples/bridges/${bridge}.cpp rowq_bridge_${bridge})
+    # GCC warns about a lambda in a coroutine's frame (-Wsubobject-linkage) in an included file.
+    set_target_properties(rowq_example_${bridge} PROPERTIES UNITY_BUILD OFF)
 endforeach()
 if(TARGET rowq_bridge_asio)
     rowq_example(${PROJECT_SOURCE_DIR}/examples/bridges/asio_timeout.cpp rowq_bridge_asio)

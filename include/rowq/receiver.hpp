@@ -145,8 +145,8 @@ private:
     /// @cond
     // Names the list of this thread's call. A callback may call another receiver in the meantime.
     struct Collecting {
-        explicit Collecting(std::vector<Received<T>>& jobs) noexcept
-            : outer(std::exchange(current, &jobs)) {}
+        explicit Collecting(std::vector<Received<T>>& list) noexcept
+            : outer(std::exchange(current, &list)) {}
         ~Collecting() { current = outer; }
         Collecting(const Collecting&) = delete;
         Collecting& operator=(const Collecting&) = delete;

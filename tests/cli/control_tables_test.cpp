@@ -294,8 +294,8 @@ TEST_P(ControlTablePrivileges, are_optional) {
     session().run("GRANT SELECT ON rowq_pauses TO " + user);
     check(as_user + drain, 1, "only some of rowq's control tables");
     const auto report = run(as_user + "rowq doctor").out;
-    for (const auto name : detail::sql::control_tables) {
-        const std::string table(name);
+    for (const auto control_table : detail::sql::control_tables) {
+        const std::string table(control_table);
         EXPECT_PRED_FORMAT2(testing::IsSubstring, table, report);
         session().run("GRANT SELECT ON " + table + " TO " + user);
     }

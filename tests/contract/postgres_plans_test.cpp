@@ -13,7 +13,7 @@ namespace rowq::test { namespace {
 
 using detail::sql::Parameter;
 
-const std::string now = "2026-01-01 12:00:00.000000";
+const std::string fixed_time = "2026-01-01 12:00:00.000000";
 
 class PostgresPlans : public testing::Test {
 protected:
@@ -38,7 +38,7 @@ protected:
         return execute(
             by, Server::postgres, query.from_head,
             {{Parameter::queue, "q"},
-             {Parameter::now, now},
+             {Parameter::now, fixed_time},
              {Parameter::limit, std::to_string(limit)},
              {Parameter::expiry, "2026-01-01 12:00:30.000000"}});
     }

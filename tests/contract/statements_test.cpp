@@ -14,7 +14,7 @@ namespace rowq::test { namespace {
 using detail::sql::Parameter;
 namespace sql = detail::sql;
 
-const std::string now = "2026-01-01 12:00:00.000000";
+const std::string fixed_time = "2026-01-01 12:00:00.000000";
 const std::string token = "2026-01-01 12:00:30.000000";
 const std::string later = "2026-01-01 12:01:00.000000";
 
@@ -173,7 +173,7 @@ TEST_P(StatementsTest, claims_count_attempts_and_return_the_previous_value) {
         for (const char* id : {"1", "2"}) {
             const Arguments arguments{
                 {Parameter::queue, "q"},
-                {Parameter::now, now},
+                {Parameter::now, fixed_time},
                 {Parameter::limit, "1"},
                 {Parameter::expiry, token},
                 {Parameter::id, id},
@@ -221,7 +221,7 @@ TEST_P(StatementsOnMysql, candidate_query_locks_only_returned_rows) {
     session().run("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN");
     const auto found =
         run(std::get<sql::LeasePlan>(s.claim).candidates.value().from_head,
-            {{Parameter::queue, "q"}, {Parameter::now, now}, {Parameter::limit, "5"}});
+            {{Parameter::queue, "q"}, {Parameter::now, fixed_time}, {Parameter::limit, "5"}});
     EXPECT_EQ(found.size(), 5U);
     const auto other = database().connect();
     EXPECT_EQ(other->number("SELECT COUNT(*) FROM jobs FOR UPDATE SKIP LOCKED"), 995);
@@ -243,7 +243,7 @@ TEST_P(StatementsOnSqlite, still_due_reads_the_current_row) {
     const auto looked_at = [&] {
         return run(
             std::get<sql::FileLockPlan>(s.claim).recheck,
-            {{Parameter::queue, "q"}, {Parameter::now, now}, {Parameter::ids, "[2,1]"}});
+            {{Parameter::queue, "q"}, {Parameter::now, fixed_time}, {Parameter::ids, "[2,1]"}});
     };
     ASSERT_EQ(looked_at().size(), 1U);
     EXPECT_EQ(looked_at().at(0).back(), "accounts-b");
@@ -298,7 +298,7 @@ TEST_P(StatementsTest, dead_letter_preserves_all_columns_except_lease_and_attemp
             session().run(
                 "INSERT INTO jobs(id, queue, priority, retry_after, attempt, locked_until, account, "
                 "cents)" +
-                overriding + " VALUES (" + id + ", 'q', 3, '" + now + "', 4, '" + token +
+                overriding + " VALUES (" + id + ", 'q', 3, '" + fixed_time + "', 4, '" + token +
                 "', 'acc', 21)");
         const auto s = statements(described.table, described.dead_letter);
         const auto move = [&](const std::string& with) {

@@ -225,6 +225,31 @@ TEST_P(WorkflowDiagnosis, finds_cycles_through_awaits_groups_order_and_unique_ke
             "wait_cycle: job 7 waits for job 8, which needs the unique key of job 7"}));
 }
 
+TEST_P(WorkflowDiagnosis, a_redrive_in_strict_order_closes_no_cycle_through_a_unique_key) {
+    create(Ordering::queue_skip_dead);
+    const auto parent = push("parent", {.unique_key = "a"});
+    const auto dependent = push("dependent", {.after = {parent}});
+    const auto member = push("member", {.unique_key = "b", .job_group = "g"});
+    const auto callback = push("callback", {.after_job_group = "g"});
+    client().close_job_group("g");
+    const auto unawaited = push("unawaited", {.unique_key = "c"});
+    const JobFilter older{.ids = {parent, member, unawaited}};
+    ASSERT_EQ(admin().cancel_all(older), 3);
+    for (const char* key : {"a", "b", "c"}) push("newer", {.unique_key = key});
+
+    const std::string refusal = error_of([&] { admin().redrive(older); }).value().what();
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "2 left as they were, 1 redriven", refusal);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "job 6 has the unique key of job 1", refusal);
+    EXPECT_EQ(state_of(parent), JobState::cancelled);
+    EXPECT_EQ(state_of(member), JobState::cancelled);
+
+    start_workers();
+    ASSERT_EQ(client().result(unawaited, soon).state, ResultState::done);
+    EXPECT_EQ(admin().redrive(older), 2);
+    for (const auto& job : {dependent, callback})
+        EXPECT_TRUE(eventually([&] { return client().result(job).state == ResultState::done; }));
+}
+
 TEST_P(WorkflowDiagnosis, awaiting_a_job_that_is_ordered_behind_is_an_error) {
     create(Ordering::key);
     push("await 2", {.partition_key = "a"});

@@ -52,7 +52,11 @@ void record_seen(
 
 void work(const char* url, ClaimStrategy strategy, const std::string& fatal) {
     const auto killer = std::make_shared<Killer>();
-    Broker broker(url, BrokerOptions().observer(killer).lease(short_lease));
+    auto options = BrokerOptions().observer(killer).lease(short_lease);
+    // The page caches fill as results accumulate, which the soak test would take for a leak.
+    if (std::string_view(url).starts_with("sqlite:"))
+        options.on_connect([](NewConnection& to) { to.run("PRAGMA cache_size = -128"); });
+    Broker broker(url, options);
     const auto table = standard_table({.name = "flows", .claim = strategy});
     Publisher<std::string> publisher(broker, table, "q");
     const WorkflowClient client(broker, table);

@@ -277,6 +277,18 @@ Statement select_awaited_job(const TableSql& t) {
         where_job(t, rank_of(t) + " > 0"));
 }
 
+Statement select_key_holders(
+    const TableSql& from, std::span<const Id> ids, const TableSql& home, bool may_move) {
+    const Sql is_other_job_of_key = conjunction(
+        {home.equals(Role::unique_key, from.name + "." + home.column(Role::unique_key)),
+         may_move ? Sql() : in_key_queue(home, key_queue_of_row(home)),
+         home.id + " <> " + from.name + "." + from.id});
+    return from.statement(
+        "SELECT " + from.id + ", " + marked_headers(from) + ", (SELECT " + home.id + " FROM " +
+        home.name + " AS rowq_holder" + where_in_ranks(home, 0, 0, is_other_job_of_key) +
+        " LIMIT 1) FROM " + from.name + where({id_among(from, ids)}));
+}
+
 UniqueJobSql::UniqueJobSql(const TableSql& t)
     : take_write_lock(set_rank(t, "NULL", " WHERE false")),
       any_deferred_in_table(t.statement(

@@ -63,6 +63,10 @@ struct KeyLookup {
 // Selects the job that holds the key for which the job Parameter::id waits, or NULL, and that key.
 // No row if the job is not deferred.
 [[nodiscard]] Statement select_awaited_job(const TableSql& t);
+// Selects, for each of the jobs in `from`: its id, marked_headers(), and another job of `home` that holds
+// its key, or NULL. If the jobs may move, that job can be in any queue.
+[[nodiscard]] Statement select_key_holders(
+    const TableSql& from, std::span<const Id> ids, const TableSql& home, bool may_move);
 
 struct UniqueJobSql {
     explicit UniqueJobSql(const TableSql& t);

@@ -238,7 +238,7 @@ TEST_P(WorkflowDiagnosis, a_redrive_in_strict_order_closes_no_cycle_through_a_un
     for (const char* key : {"a", "b", "c"}) push("newer", {.unique_key = key});
 
     const std::string refusal = error_of([&] { admin().redrive(older); }).value().what();
-    EXPECT_PRED_FORMAT2(testing::IsSubstring, "2 left as they were, 1 redriven", refusal);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "held back: 2, redriven: 1", refusal);
     EXPECT_PRED_FORMAT2(testing::IsSubstring, "job 6 has the unique key of job 1", refusal);
     EXPECT_EQ(state_of(parent), JobState::cancelled);
     EXPECT_EQ(state_of(member), JobState::cancelled);

@@ -170,7 +170,7 @@ public:
         throw tables_.invalid(fmt::format(
             "job {0} has the unique key of job {1}, for which other jobs wait, so in strict order a "
             "redrive could block them all: redrive job {1} when job {0} has ended, or delete one of "
-            "the two (jobs: {2} left as they were, {3} redriven)",
+            "the two (jobs held back: {2}, redriven: {3})",
             printable(rowq::to_string(holder)), printable(rowq::to_string(job)), holders_.size(),
             redriven));
     }

@@ -329,8 +329,6 @@ public:
     /// Makes dead jobs due now, at attempt 1. They keep their failure history. Cancelled jobs are
     /// revived only if the filter names their ids or their state. A job that was waiting waits again.
     /// @param to The queue to move them to. Default: the queue in which each one failed.
-    /// @throws Error `invalid_config`, after redriving the others, if the order is strict, other jobs
-    ///     wait for one of the jobs, and its unique key is taken. That job stays dead.
     std::int64_t redrive(
         const JobFilter& filter = {}, const BulkOptions& options = {},
         const std::optional<std::string>& to = {}) const;

@@ -84,6 +84,120 @@ ROWQ_CASES(WorkflowOperating, cross_section());
 using WorkflowDiagnosis = WorkflowOperating;
 ROWQ_CASES(WorkflowDiagnosis, cases_of(ClaimStrategy::lease));
 
+// In each test, a job's key is held by a later job, which stands behind one that waits for the first.
+class KeysInStrictOrder : public WorkflowOperating {
+protected:
+    // With order by key, a cancelled job keeps its key until a worker frees it. This does that at once.
+    void cancel_and_free(const std::vector<Id>& ids) {
+        ASSERT_EQ(admin().cancel_all({.ids = ids}), std::ssize(ids));
+        session().run("UPDATE rowq_jobs SET unique_slot = NULL WHERE failed_at IS NOT NULL");
+    }
+    // Runs one worker, which alone declares the order. Returns the payloads of the first `count` runs.
+    [[nodiscard]] std::string run_in_order(int count) {
+        std::string seen;
+        std::atomic<int> runs = 0;
+        const auto handler = [&](const std::string& payload) {
+            seen += payload + ";";
+            ++runs;
+        };
+        Broker worker(database().url(), options());
+        worker.subscribe(*table, "q", handler)
+            .order(Ordering::queue_skip_dead)
+            .poll_interval(often);
+        worker.start();
+        EXPECT_TRUE(eventually([&] { return runs == count; }));
+        worker.stop();
+        return seen;
+    }
+};
+ROWQ_CASES(KeysInStrictOrder, without_advisory(each_dialect_and_strategy()));
+
+TEST_P(KeysInStrictOrder, go_to_redriven_jobs_for_which_others_wait) {
+    create();
+    const auto parent = push("parent", {.unique_key = "a"});
+    push("dependent", {.after = {parent}});
+    const auto member = push("member", {.unique_key = "b", .job_group = "g"});
+    push("callback", {.after_job_group = "g"});
+    client().close_job_group("g");
+    const JobFilter older{.ids = {parent, member}};
+    ASSERT_EQ(admin().cancel_all(older), 2);
+    push("a before the redrive", {.unique_key = "a"});
+    ASSERT_EQ(admin().redrive(older), 2);
+    push("b after the redrive", {.unique_key = "b"});
+    EXPECT_EQ(
+        run_in_order(6),
+        "parent;dependent;member;callback;a before the redrive;b after the redrive;");
+}
+
+TEST_P(KeysInStrictOrder, go_to_the_first_of_several_moved_jobs) {
+    create();
+    const auto first = push("first", {.unique_key = "a"}, "one");
+    push("after first", {.after = {first}});
+    const auto second = push("second", {.unique_key = "a"}, "two");
+    push("after second", {.after = {second}});
+    push("newer", {.unique_key = "a"});
+    ASSERT_EQ(admin().move({.ids = {first, second}}, "q"), 2);
+    EXPECT_EQ(run_in_order(5), "first;after first;second;after second;newer;");
+}
+
+TEST_P(KeysInStrictOrder, leave_a_job_whose_worker_has_crashed) {
+    create(Ordering::key_skip_dead);
+    const auto parent = push("parent", {.unique_key = "a", .partition_key = "x"});
+    push("dependent", {.partition_key = "x", .after = {parent}});
+    cancel_and_free({parent});
+    const auto newer = push("newer", {.unique_key = "a", .partition_key = "x"});
+    ASSERT_EQ(admin().redrive({.ids = {parent}}), 1);
+    if (lease())
+        session().run("UPDATE rowq_jobs SET locked_until = created_at WHERE unique_slot = 0");
+    start_workers();
+    EXPECT_EQ(client().result(newer, soon).state, ResultState::done);
+}
+
+TEST_P(KeysInStrictOrder, stay_with_a_job_for_which_the_older_one_waits) {
+    create(Ordering::key_skip_dead);
+    client().open_job_group("g");
+    const auto callback =
+        push("callback", {.unique_key = "a", .partition_key = "x", .after_job_group = "g"});
+    cancel_and_free({callback});
+    const auto member =
+        push("member", {.unique_key = "a", .delay = 1h, .partition_key = "y", .job_group = "g"});
+    client().close_job_group("g");
+    const auto other = push("other", {.unique_key = "b", .partition_key = "z"});
+    cancel_and_free({other});
+    push("queued", {.unique_key = "b", .delay = 1h, .partition_key = "z"});
+    ASSERT_EQ(admin().redrive({.ids = {callback, other}}), 2);
+    start_workers();
+    EXPECT_EQ(client().result(other, soon).state, ResultState::done);
+    admin().retry_now({.ids = {member}});
+    EXPECT_EQ(client().result(callback, soon).state, ResultState::done);
+}
+
+TEST_P(KeysInStrictOrder, stay_with_a_job_that_is_running) {
+    create(Ordering::key_skip_dead);
+    const auto older = push("older", {.unique_key = "a", .partition_key = "x"});
+    const auto other = push("other", {.unique_key = "b", .partition_key = "x"});
+    cancel_and_free({older, other});
+    const auto running = push("hang", {.unique_key = "a", .partition_key = "y"});
+    push("queued", {.unique_key = "b", .delay = 1h, .partition_key = "z"});
+    Broker for_y(database().url(), options()), for_others(database().url(), options());
+    const auto whole = standard_table({.claim = strategy(), .order = Ordering::key_skip_dead});
+    table.emplace(whole.where("partition_key = 'y'"));
+    subscribe(for_y);
+    table.emplace(whole.where("partition_key <> 'y'"));
+    subscribe(for_others);
+    table.emplace(whole);
+    for_y.start();
+    for_others.start();
+    ASSERT_TRUE(eventually([&] { return hanging == 1; }));
+
+    // The pass that gives `other` its key has looked at `older` too.
+    ASSERT_EQ(admin().redrive({.ids = {older, other}}), 2);
+    EXPECT_EQ(client().result(other, soon).state, ResultState::done);
+    EXPECT_EQ(state_of(older), JobState::deferred);
+    admin().cancel(running);
+    EXPECT_EQ(client().result(older, soon).state, ResultState::done);
+}
+
 TEST_P(WorkflowOperating, no_action_runs_a_waiting_job_early) {
     create();
     const Id parent = push("p", {.delay = 1h}), job = push("d", {.after = {parent}});
@@ -223,31 +337,6 @@ TEST_P(WorkflowDiagnosis, finds_cycles_through_awaits_groups_order_and_unique_ke
             "wait_cycle: job 3 waits for job 4, which waits for job group g, which has the member job 3",
             "wait_cycle: job 5 waits for job 6, which is ordered behind job 5",
             "wait_cycle: job 7 waits for job 8, which needs the unique key of job 7"}));
-}
-
-TEST_P(WorkflowDiagnosis, a_redrive_in_strict_order_closes_no_cycle_through_a_unique_key) {
-    create(Ordering::queue_skip_dead);
-    const auto parent = push("parent", {.unique_key = "a"});
-    const auto dependent = push("dependent", {.after = {parent}});
-    const auto member = push("member", {.unique_key = "b", .job_group = "g"});
-    const auto callback = push("callback", {.after_job_group = "g"});
-    client().close_job_group("g");
-    const auto unawaited = push("unawaited", {.unique_key = "c"});
-    const JobFilter older{.ids = {parent, member, unawaited}};
-    ASSERT_EQ(admin().cancel_all(older), 3);
-    for (const char* key : {"a", "b", "c"}) push("newer", {.unique_key = key});
-
-    const std::string refusal = error_of([&] { admin().redrive(older); }).value().what();
-    EXPECT_PRED_FORMAT2(testing::IsSubstring, "held back: 2, redriven: 1", refusal);
-    EXPECT_PRED_FORMAT2(testing::IsSubstring, "job 6 has the unique key of job 1", refusal);
-    EXPECT_EQ(state_of(parent), JobState::cancelled);
-    EXPECT_EQ(state_of(member), JobState::cancelled);
-
-    start_workers();
-    ASSERT_EQ(client().result(unawaited, soon).state, ResultState::done);
-    EXPECT_EQ(admin().redrive(older), 2);
-    for (const auto& job : {dependent, callback})
-        EXPECT_TRUE(eventually([&] { return client().result(job).state == ResultState::done; }));
 }
 
 TEST_P(WorkflowDiagnosis, awaiting_a_job_that_is_ordered_behind_is_an_error) {

@@ -300,14 +300,7 @@ private:
             Job& job = job_with(std::stoll(id));
             if (job.cancelled.happened()) continue;
             job.redriven = std::min(job.redriven, now());
-            try {
-                note(fmt::format("redrive id {}: {}", id, admin_.redrive({.ids = {job.id}})));
-            } catch (const Error& error) {
-                const bool may_close_a_cycle =
-                    scenario_.is_strict() && scenario_.has_workflows && !job.unique_key.empty();
-                if (error.code() != ErrorCode::invalid_config || !may_close_a_cycle) throw;
-                note(error.what());
-            }
+            note(fmt::format("redrive id {}: {}", id, admin_.redrive({.ids = {job.id}})));
         }
     }
 

@@ -54,6 +54,7 @@ public:
         const auto started = queue_.timeline.now();
         const bool promoted_many = promote_jobs() > upkeep_page / 2;
         delete_replaced_jobs();
+        if (queue_.table.strict_order()) take_keys_from_later_jobs();
         const auto ended = queue_.timeline.now();
         const auto rest = promoted_many ? 0s : std::min<Time::duration>(9 * (ended - started), 5s);
         rested_at = queue_.timeline.after_rest(rest);
@@ -71,10 +72,15 @@ private:
         Id job;
         std::optional<Id> ended; // the job that still has rank 0
     };
+    // A deferred job, and the job that holds its key.
+    struct Contest {
+        Id deferred, holder;
+        lifecycle::Marker deferred_marker, holder_marker;
+    };
 
     [[nodiscard]] db::Result read(const sql::Statement& statement) const {
-        const std::array calls{
-            query::bind(statement, {.queue = queue_.name, .limit = upkeep_page})};
+        const std::array calls{query::bind(
+            statement, {.queue = queue_.name, .now = queue_.clock.now(), .limit = upkeep_page})};
         return std::move(queue_.database.read(calls, limits_).front());
     }
 
@@ -116,49 +122,97 @@ private:
         return half == 0 ? 0 : promote(jobs.first(half)) + promote(jobs.subspan(half));
     }
 
-    // Completes the pushes with `replace` that found their job running, if that run has failed.
-    void delete_replaced_jobs() const {
-        const auto rows = read(sql_.replacing);
+    void clear_expired_lease(db::Transaction& in, const Id& job) const {
+        const auto* leases = std::get_if<sql::LeasePlan>(&queue_.plan.claim);
+        if (leases == nullptr || !leases->clear_expired) return;
+        in.run(std::array{
+            query::bind(*leases->clear_expired, {.now = queue_.clock.now(), .id = job})});
+    }
+
+    // Runs `change` in a transaction that has locked the deferred jobs that `select` finds, and the holders of
+    // their keys. Leaves out jobs that have changed, and holders that a worker may have.
+    template <class Change>
+    void change_holders(
+        const sql::Statement& select, std::optional<int> rank, Change change) const {
+        const auto rows = read(select);
         if (rows.rows() == 0) return;
         const auto catalog = queue_.schema->catalog();
-        const sql::TableSql t{queue_.dialect, consumer_.config().table, catalog};
-        const auto lock_new = sql::lock_waiting_job(t, 2, true),
-                   lock_old = sql::lock_waiting_job(t, 0, true);
+        auto table = consumer_.config().table;
+        table.set_condition(""); // a worker with another `where` may be running the holder
+        const sql::TableSql t{queue_.dialect, table, catalog};
+        const auto lock_deferred = sql::lock_waiting_job(t, rank, true),
+                   lock_holder = sql::lock_waiting_job(t, 0, true);
         control::ClaimGuard guard(queue_.database, t);
         const auto id_at = [&](std::size_t row, std::size_t column) {
-            return query::decode_id(sql_.replacing, rows.at(row, column)).value_or(Id());
+            return query::decode_id(select, rows.at(row, column)).value_or(Id());
         };
         const auto work = [&](db::Transaction& transaction) {
-            std::vector<db::Call> locks, deletions;
+            std::vector<db::Call> locks;
             for (std::size_t i = 0; i < rows.rows(); ++i) {
-                locks.push_back(query::bind(lock_new, {.id = id_at(i, 0), .key = rows.at(i, 1)}));
-                locks.push_back(query::bind(lock_old, {.id = id_at(i, 2), .key = rows.at(i, 1)}));
+                const auto& key = rows.at(i, 1);
+                clear_expired_lease(transaction, id_at(i, 2));
+                locks.push_back(query::bind(lock_deferred, {.id = id_at(i, 0), .key = key}));
+                locks.push_back(query::bind(lock_holder, {.id = id_at(i, 2), .key = key}));
             }
             const auto locked = transaction.run(locks);
-            std::vector<Id> candidates;
-            std::map<Id, lifecycle::Event> events;
+            std::vector<Id> holders;
+            std::map<Id, Contest> by_holder;
             for (std::size_t i = 0; i < rows.rows(); ++i) {
-                const auto &next = locked[2 * i], &old = locked[2 * i + 1];
-                if (next.rows() == 0 || old.rows() == 0) continue;
-                events[candidates.emplace_back(id_at(i, 2))] = lifecycle::replacement_of(
-                    lifecycle::Marker::in(old.at(0, 0)),
-                    lifecycle::Marker::in(next.at(0, 0)).job_group);
+                const auto &deferred = locked[2 * i], &holder = locked[2 * i + 1];
+                if (deferred.rows() == 0 || holder.rows() == 0) continue;
+                const Contest contest{
+                    id_at(i, 0), id_at(i, 2), lifecycle::Marker::in(deferred.at(0, 0)),
+                    lifecycle::Marker::in(holder.at(0, 0))};
+                if (by_holder.emplace(contest.holder, contest).second)
+                    holders.push_back(contest.holder);
+            }
+            std::vector<Contest> contests;
+            for (const Id& id : guard.unclaimed(transaction, holders, queue_.clock.now()))
+                contests.push_back(by_holder.at(id));
+            return transaction.finish(change(transaction, t, contests));
+        };
+        queue_.database.transact(work, limits_);
+    }
+
+    // Completes the pushes with `replace` that found their job running, if that run has failed.
+    void delete_replaced_jobs() const {
+        const auto remove = [&](db::Transaction& in, const sql::TableSql& t,
+                                std::span<const Contest> contests) {
+            std::vector<db::Call> deletions;
+            std::map<lifecycle::Event, std::vector<Id>> replaced;
+            for (const auto& one : contests) {
+                replaced[lifecycle::replacement_of(
+                             one.holder_marker, one.deferred_marker.job_group)]
+                    .push_back(one.holder);
+                deletions.push_back(query::bind(sql_.remove, {.id = one.holder}));
             }
             const auto now = queue_.clock.now();
-            std::map<lifecycle::Event, std::vector<Id>> replaced;
-            for (const Id& id : guard.unclaimed(transaction, candidates, now)) {
-                replaced[events.at(id)].push_back(id);
-                deletions.push_back(query::bind(sql_.remove, {.id = id}));
-            }
             claim::Effects effects;
             for (const auto& [event, ids] : replaced)
                 std::ranges::move(
-                    control::effects_on(
-                        consumer_.config().effects, transaction, {t}, event, ids, now),
+                    control::effects_on(consumer_.config().effects, in, {t}, event, ids, now),
                     std::back_inserter(effects));
-            return transaction.finish(claim::effect_calls(effects, std::move(deletions)));
+            return claim::effect_calls(effects, std::move(deletions));
         };
-        queue_.database.transact(work, limits_);
+        change_holders(sql_.replacing, 2, remove);
+    }
+
+    // A redrive or a move can defer a job behind a later one. In strict order, that one may stand behind a job
+    // that waits for the first, and none of the three would ever run. So a job for which others can wait takes its key.
+    void take_keys_from_later_jobs() const {
+        bool has_taken = false;
+        const auto take = [&](db::Transaction&, const sql::TableSql&,
+                              std::span<const Contest> contests) {
+            std::vector<db::Call> changes;
+            for (const auto& one : contests) {
+                changes.push_back(query::bind(sql_.demote, {.id = one.holder}));
+                changes.push_back(query::bind(sql_.promote, {.id = one.deferred}));
+            }
+            has_taken = !changes.empty();
+            return changes;
+        };
+        change_holders(sql_.outranking, std::nullopt, take);
+        if (has_taken) wake_process(queue_.table.name(), queue_.name);
     }
 
     const consume::Consumer& consumer_;

@@ -34,7 +34,8 @@ State stored_state(
 
 std::string Marker::added_to(std::string_view headers) const {
     JsonMembers fields;
-    if (keep_result) fields.push_back({"keep_ms", std::to_string(keep_result->count())});
+    if (keep_result)
+        fields.push_back({std::string(keep_result_field), std::to_string(keep_result->count())});
     if (result_is_optional) fields.push_back({"optional", "true"});
     if (expires_at) fields.push_back({"expires_at", quote_json(format_timestamp(*expires_at))});
     if (!table.empty()) fields.push_back({"table", quote_json(table)});
@@ -58,7 +59,7 @@ std::optional<Marker> Marker::take_from(std::string& headers) {
         if (field.name == "table") marker.table = as_text(column_value(field)).value_or("");
         if (field.name == "after") marker.has_parents = true;
         if (field.name == "group") marker.job_group = as_text(column_value(field)).value_or("");
-        if (field.name == "keep_ms")
+        if (field.name == keep_result_field)
             marker.keep_result = std::clamp<std::chrono::milliseconds>(
                 std::chrono::milliseconds(parse_number<std::int64_t>(field.json).value_or(0)), {},
                 max_duration);

@@ -48,6 +48,7 @@ inline constexpr std::string_view wait_mark_requirement =
 // hold something about the job. A plain job has none, and so its transitions have no effects.
 struct Marker {
     static constexpr std::string_view header = "rowq_workflow";
+    static constexpr std::string_view keep_result_field = "keep_ms";
     static constexpr std::chrono::hours max_duration{24 * 36'525};
 
     std::optional<std::chrono::milliseconds> keep_result = {};

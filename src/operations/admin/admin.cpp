@@ -21,8 +21,6 @@
 #include "operations/admin/workflows.hpp"
 #include "storage/query/bind.hpp"
 #include "storage/sql/claims/settlement.hpp"
-#include "storage/sql/push/unique_keys.hpp"
-#include "storage/sql/workflow/waits.hpp"
 #include "storage/sql/workflow/workflow_queries.hpp"
 
 #include <rowq/admin.hpp>
@@ -135,62 +133,6 @@ CancelResult cancel_job(
     return deletes || effect == Effect::discard ? CancelResult::deleted : CancelResult::finished;
 }
 
-workflow::Store workflow_store(const Target& target) {
-    return {target.connection, clock_at(target), {}, target.table};
-}
-
-// A redriven job waits for the job that has taken its unique key. In strict order, that one may stand behind a
-// job that waits for the redriven one, so none of the three would ever run. This class holds such redrives back.
-class RedriveGuard {
-public:
-    RedriveGuard(const JobTables& tables, bool has_destination)
-        : tables_(tables), has_destination_(has_destination) {}
-
-    // Removes the jobs for which others wait, and whose key is taken.
-    void hold_back(const sql::JobView& view, std::vector<Id>& jobs, db::Transaction& in) {
-        const sql::TableSql& home = tables_.views().front().t;
-        if (!home.has(Role::unique_slot) || !tables_.is_strictly_ordered()) return;
-        const auto select = sql::select_key_holders(
-            view.t, jobs, home, has_destination_ || view.has_dead_letters());
-        const auto rows = query::run_in(in)(query::bind(select, {}));
-        for (std::size_t i = 0; i < rows.rows(); ++i) {
-            const auto job = query::decode_id(select, rows.at(i, 0));
-            const auto marker = lifecycle::Marker::in(rows.at(i, 1));
-            const auto holder = query::decode_id(select, rows.at(i, 2));
-            if (!job || !holder || !is_awaited(*job, marker, in)) continue;
-            holders_[*job] = *holder;
-            std::erase(jobs, *job);
-        }
-    }
-
-    // Throws `invalid_config` if any job was held back.
-    void report(std::int64_t redriven) const {
-        if (holders_.empty()) return;
-        const auto& [job, holder] = *holders_.begin();
-        throw tables_.invalid(fmt::format(
-            "job {0} has the unique key of job {1}, for which other jobs wait, so in strict order a "
-            "redrive could block them all: redrive job {1} when job {0} has ended, or delete one of "
-            "the two (jobs held back: {2}, redriven: {3})",
-            printable(rowq::to_string(holder)), printable(rowq::to_string(job)), holders_.size(),
-            redriven));
-    }
-
-private:
-    [[nodiscard]] bool is_awaited(
-        const Id& job, const lifecycle::Marker& marker, db::Transaction& in) const {
-        if (!marker.keep_result) return false;
-        const std::array owners{
-            sql::owner::of(sql::owner::job, rowq::to_string(job)),
-            sql::owner::of(sql::owner::job_group, marker.job_group)};
-        auto store = workflow_store(tables_.target());
-        return store.read(in, sql::waiting_for(store.statements(), owners)).rows() > 0;
-    }
-
-    const JobTables& tables_;
-    const bool has_destination_;
-    std::map<Id, Id> holders_; // by the job that was held back
-};
-
 // Performs one action on many jobs: checks its arguments and chooses its statements.
 // `source` and `options` must outlive it.
 class BulkActions {
@@ -213,6 +155,8 @@ public:
             ids_ = std::exchange(filter_.ids, {});
         }
     }
+
+    std::function<void(db::Transaction&)> with_locked_jobs; // see BulkChange
 
     std::int64_t retry_now() {
         if (filter_.state == JobState::waiting)
@@ -256,10 +200,7 @@ public:
         });
     }
 
-    // Calls `prepare` in each transaction that is about to redrive jobs, which it has locked.
-    std::int64_t redrive(
-        const std::optional<std::string>& to,
-        const std::function<void(db::Transaction&)>& prepare = {}) try {
+    std::int64_t redrive(const std::optional<std::string>& to) try {
         require_state(Event::redrive, "redriven");
         select_by_default(JobState::dead);
         require_dead_jobs();
@@ -274,17 +215,9 @@ public:
                 "name the destination queue");
         inputs_.destination = to.value_or("");
 
-        RedriveGuard guard(tables_, to.has_value());
-        const auto statements = [&](const sql::JobView& view) {
+        return run(Event::redrive, [&](const sql::JobView& view) {
             return sql::redrive_statements(view, filter_, home.t, to.has_value());
-        };
-        const auto check = [&](const sql::JobView& view, auto& jobs, db::Transaction& in) {
-            guard.hold_back(view, jobs, in);
-            if (prepare && !jobs.empty()) prepare(in);
-        };
-        const auto redriven = run(Event::redrive, statements, check);
-        guard.report(redriven);
-        return redriven;
+        });
     } catch (const Error& error) {
         if (error.cause() != ErrorCause::duplicate) throw;
         const Target& target = tables_.target();
@@ -360,13 +293,11 @@ private:
                 "the table has no failed_at column or dead status: name its dead-letter queue or table");
     }
 
-    std::int64_t run(
-        Event event, BulkChange::Statements statements,
-        BulkChange::Hook with_locked_jobs = {}) try {
+    std::int64_t run(Event event, BulkChange::Statements statements) try {
         if (!ids_) return 0;
         BulkChange change(
             source_, tables_, options_, filter_, event, std::move(statements), inputs_);
-        change.with_locked_jobs = std::move(with_locked_jobs);
+        change.with_locked_jobs = with_locked_jobs;
         return change.run(*ids_);
     } catch (const Error& error) {
         throw error.at(tables_.target().table.name(), "");
@@ -380,6 +311,10 @@ private:
     query::Inputs inputs_;
 };
 
+workflow::Store workflow_store(const Target& target) {
+    return {target.connection, clock_at(target), {}, target.table};
+}
+
 std::vector<std::string> redrive_from_step(
     const Source& source, const Id& id, const std::string& step, bool dry_run) {
     auto store = workflow_store(source.open());
@@ -387,11 +322,11 @@ std::vector<std::string> redrive_from_step(
     auto rewind = workflow::plan_rewind(store, workflow::Reader(store), job, step);
     const BulkOptions options{.dry_run = dry_run};
     BulkActions actions(source, {.ids = {id}}, options);
-    const auto forget_steps = [&](db::Transaction& in) {
+    actions.with_locked_jobs = [&](db::Transaction& in) {
         rewind = workflow::plan_rewind(store, workflow::Reader(store, &in), job, step);
         in.run(claim::effect_calls(rewind.changes));
     };
-    if (actions.redrive({}, forget_steps) == 0)
+    if (actions.redrive({}) == 0)
         store.reject(fmt::format(
             "job {} is locked, or is not dead or cancelled: if it is unfinished, cancel it first",
             printable(job)));

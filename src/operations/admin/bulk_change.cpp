@@ -170,9 +170,8 @@ control::BatchTransition BulkChange::transition_in(const sql::JobView& view) con
         effects_,
         inputs_,
         [this, &view](std::vector<Id> locked, db::Transaction& in) {
-            auto jobs = in_error_group(view, std::move(locked), &in);
-            if (with_locked_jobs && !jobs.empty()) with_locked_jobs(view, jobs, in);
-            return jobs;
+            if (with_locked_jobs) with_locked_jobs(in);
+            return in_error_group(view, std::move(locked), &in);
         },
         recorder_.get()};
 }

@@ -26,9 +26,7 @@ public:
     std::int64_t run(const std::vector<Id>& ids);
 
     // Optional. Called in each transaction, after it has locked its jobs and before it changes them.
-    // It may remove jobs from the list, which then stay as they are.
-    using Hook = std::function<void(const sql::JobView&, std::vector<Id>&, db::Transaction&)>;
-    Hook with_locked_jobs;
+    std::function<void(db::Transaction&)> with_locked_jobs;
 
 private:
     void reject_ambiguous(const sql::JobView& view, std::span<const Id> ids) const;

@@ -178,18 +178,6 @@ db::Results JobTables::read_all(std::span<const sql::Statement> statements) cons
     throw error.at(target_.table.name(), "");
 }
 
-bool JobTables::is_strictly_ordered(const std::optional<std::string>& queue) const {
-    const auto is_strict = [](Ordering order) {
-        return has_groups(order) && fifo_order_of(order) != FifoOrder::relaxed;
-    };
-    for (const auto& worker : live_.workers) {
-        for (const auto& one : worker.subscriptions) {
-            if ((!queue || one.serves(*queue)) && is_strict(one.order)) return true;
-        }
-    }
-    return is_strict(target_.table.ordering());
-}
-
 Error JobTables::invalid(std::string_view text) const {
     return Error(ErrorCode::invalid_config, text).at(target_.table.name(), "");
 }

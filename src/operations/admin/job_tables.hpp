@@ -61,8 +61,6 @@ public:
     [[nodiscard]] const std::vector<std::string>& omitted_dead_letters() const noexcept {
         return omitted_dead_letters_;
     }
-    // Whether the table's description or a live worker gives the queue a strict order. Default: any queue.
-    [[nodiscard]] bool is_strictly_ordered(const std::optional<std::string>& queue = {}) const;
 
     // Returns the filter with its ids canonical, sorted and distinct. Empty if it names only ids
     // that no job can have. Throws `invalid_config` if the table cannot be filtered like that.

@@ -17,6 +17,10 @@ namespace rowq::detail::admin {
 
 namespace {
 
+bool keeps_place_in_line(Ordering order) {
+    return has_groups(order) && fifo_order_of(order) != FifoOrder::relaxed;
+}
+
 // Builds the wait-for graph of a sample of the waiting jobs. A node ends only after all that it has
 // edges to, so each cycle is a deadlock.
 class WaitSurvey {
@@ -205,12 +209,21 @@ private:
              command("job-group close", node.shown.name)});
     }
 
+    [[nodiscard]] bool is_strictly_ordered(const std::string& queue) const {
+        for (const auto& worker : tables_.live().workers) {
+            for (const auto& one : worker.subscriptions) {
+                if (one.serves(queue) && keeps_place_in_line(one.order)) return true;
+            }
+        }
+        return keeps_place_in_line(tables_.target().table.ordering());
+    }
+
     // A waiting job keeps its unique key and its place in a strict order.
     void follow_queued_jobs() {
         for (const auto& owner : queued_) {
             const JobInfo& job = reader_.node(owner).job.value();
             if (!queues_with_waits_.contains(job.queue) ||
-                (job.state != JobState::deferred && !tables_.is_strictly_ordered(job.queue)))
+                (job.state != JobState::deferred && !is_strictly_ordered(job.queue)))
                 continue;
             if (!has_time()) return;
             for (const auto& reason :

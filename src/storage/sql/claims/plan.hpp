@@ -110,6 +110,9 @@ struct LeasePlan {
     // If claims write a running status: makes the running jobs with an expired lease pending.
     std::optional<Statement> requeue_expired = {};
     std::optional<Guard> guard = {}; // set if TableSpec::guards_leases()
+    // In strict order: clears the lease of the job Parameter::id if it has expired. Claims do that only in a FIFO
+    // group whose head is due.
+    std::optional<Statement> clear_expired = {};
 };
 
 struct RowLockPlan {

@@ -198,6 +198,10 @@ Sql is_abandoned(const TableSql& t) {
          t.column(Role::locked_until) + " <= " + t.lease_time(Parameter::lease_cutoff)});
 }
 
+Sql is_abandoned_job(const TableSql& t) {
+    return conjunction({t.equals(Role::id, Parameter::id), is_abandoned(t)});
+}
+
 Sql has_no_active_lease(const TableSql& t) {
     if (!t.has(Role::locked_until)) return {};
     const std::string lease = t.column(Role::locked_until);

@@ -46,6 +46,8 @@ struct OrderedScan {
 [[nodiscard]] Sql may_be_leased(const TableSql& t);
 // The row is an unfinished job whose lease has expired.
 [[nodiscard]] Sql is_abandoned(const TableSql& t);
+// The same, for the job Parameter::id.
+[[nodiscard]] Sql is_abandoned_job(const TableSql& t);
 [[nodiscard]] Sql has_no_active_lease(const TableSql& t);
 // Leaves out undecodable jobs that the subscription skips. With due_at, such jobs are delayed
 // in the table instead.

@@ -300,6 +300,8 @@ LeasePlan lease_plan(const TableSql& t) {
     LeasePlan plan{method, CandidateScan{lock_due_rows(t), lock_after_cursor(t)}, {}, renewal};
     if (t.table.all_fifo_groups()) plan.fifo_groups = fifo_group_scan(t);
     if (t.table.guards_leases()) plan.guard = lease_guard(t);
+    if (t.table.strict_order())
+        plan.clear_expired = update_expired(t, clear_lease(t), {is_abandoned_job(t)});
     if (t.table.writes_running())
         plan.requeue_expired =
             update_expired(t, set_requeued(t), {in_subscription(t), is_abandoned(t)});

@@ -350,6 +350,8 @@ LeasePlan lease_plan(const TableSql& t) {
         plan.requeue_expired = postgres_update_expired(
             t, set_requeued(t), conjunction({in_subscription(t), is_abandoned(t)}));
     if (t.table.guards_leases()) plan.guard = postgres_lease_guard(t);
+    if (t.table.strict_order())
+        plan.clear_expired = postgres_update_expired(t, clear_lease(t), is_abandoned_job(t));
     if (!t.table.fifo()) {
         const auto sort_keys = lock_due_rows(t, t.with_sort_key({{t.id, Output::id}}));
         plan.candidates = CandidateScan{sort_keys.from_head, sort_keys.after_cursor};

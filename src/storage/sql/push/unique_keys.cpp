@@ -1,5 +1,6 @@
 #include "storage/sql/push/unique_keys.hpp"
 
+#include "storage/sql/claims/predicates.hpp"
 #include "storage/sql/schema/column_types.hpp"
 #include "storage/sql/states/state_changes.hpp"
 #include "storage/sql/workflow/workflow.hpp"
@@ -67,6 +68,13 @@ Sql key_holder(const TableSql& t, const Sql& condition = {}) {
            ")";
 }
 
+// For key_holder(): the holder comes after the outer row in the claim order.
+Sql is_later_job(const TableSql& t) {
+    std::vector<std::string> place;
+    for (const auto& column : t.sort_columns()) place.push_back(t.name + "." + column.name);
+    return "((" + t.claim_order() + ") > (" + joined(place, ", ") + ")) IS TRUE";
+}
+
 // Ignores the `where`, because another subscription may be running a job that fails it.
 Sql has_ended(const TableSql& t, bool counts_dead = true) {
     const Sql status = separated(
@@ -93,6 +101,18 @@ std::string is_unleased(const TableSql& t) {
 Sql waits_for_retry(const TableSql& t) {
     const Sql has_failed = t.has(Role::attempt) ? t.attempt_number() + " > 1" : "";
     return conjunction({"NOT " + has_ended(t), is_unleased(t), has_failed});
+}
+
+// A job that waits does not need the key yet, and may be waiting for its holder. A job that a push has deferred
+// must follow those that were pushed before it, whatever the claim order is.
+Sql outranks_key_holder(const TableSql& t) {
+    const Sql may_precede =
+        "(" + t.name + "." + rank_of(t) + " > 2 OR " + t.id + " > " + t.name + "." + t.id + ")";
+    const Sql can_yield =
+        conjunction({is_later_job(t), may_precede, "NOT " + has_ended(t), has_no_active_lease(t)});
+    return conjunction(
+        {may_keep_result(t), "(" + has_wait_mark(t) + ") IS NOT TRUE",
+         key_holder(t, can_yield) + " IS NOT NULL"});
 }
 
 // A rank above 2 that no other job has. Larger ranks are promoted first, and go to smaller ids.
@@ -178,10 +198,7 @@ Sql is_not_deferred(const TableSql& t) {
 
 Sql waits_for_no_later_job(const TableSql& t) {
     if (!t.has(Role::unique_slot)) return {};
-    std::vector<std::string> place;
-    for (const auto& column : t.sort_columns()) place.push_back(t.name + "." + column.name);
-    const Sql later = "((" + t.claim_order() + ") > (" + joined(place, ", ") + ")) IS TRUE";
-    return "(" + is_not_deferred(t) + " OR " + key_holder(t, later) + " IS NULL)";
+    return "(" + is_not_deferred(t) + " OR " + key_holder(t, is_later_job(t)) + " IS NULL)";
 }
 
 Sql redriven_rank(const TableSql& t, bool moves) {
@@ -241,9 +258,9 @@ Statement select_existing_jobs(
         ") AS rowq_job");
 }
 
-Statement lock_waiting_job(const TableSql& t, int rank, bool skips_locked) {
+Statement lock_waiting_job(const TableSql& t, std::optional<int> rank, bool skips_locked) {
     const Sql unchanged = conjunction(
-        {t.equals(Role::unique_slot, std::to_string(rank)),
+        {rank ? t.equals(Role::unique_slot, std::to_string(*rank)) : Sql(rank_of(t) + " > 0"),
          t.equals(Role::unique_key, Parameter::key), is_unleased(t)});
     const auto lock = RowChange::keeps_keys;
     return t.statement(
@@ -277,18 +294,6 @@ Statement select_awaited_job(const TableSql& t) {
         where_job(t, rank_of(t) + " > 0"));
 }
 
-Statement select_key_holders(
-    const TableSql& from, std::span<const Id> ids, const TableSql& home, bool may_move) {
-    const Sql is_other_job_of_key = conjunction(
-        {home.equals(Role::unique_key, from.name + "." + home.column(Role::unique_key)),
-         may_move ? Sql() : in_key_queue(home, key_queue_of_row(home)),
-         home.id + " <> " + from.name + "." + from.id});
-    return from.statement(
-        "SELECT " + from.id + ", " + marked_headers(from) + ", (SELECT " + home.id + " FROM " +
-        home.name + " AS rowq_holder" + where_in_ranks(home, 0, 0, is_other_job_of_key) +
-        " LIMIT 1) FROM " + from.name + where({id_among(from, ids)}));
-}
-
 UniqueJobSql::UniqueJobSql(const TableSql& t)
     : take_write_lock(set_rank(t, "NULL", " WHERE false")),
       any_deferred_in_table(t.statement(
@@ -302,12 +307,16 @@ UniqueJobSql::UniqueJobSql(const TableSql& t)
       replacing(select_deferred(
           t, separated({t.id, t.column(Role::unique_key), key_holder(t)}, ", "),
           rank_of(t) + " = 2 AND " + key_holder(t, waits_for_retry(t)) + " IS NOT NULL")),
+      outranking(select_deferred(
+          t, separated({t.id, t.column(Role::unique_key), key_holder(t)}, ", "),
+          outranks_key_holder(t))),
       remove(t.statement(change_to(t, lifecycle::State::deleted) + where_job(t))),
       try_lock(t.statement(
           "SELECT 1 FROM " + t.name + where_job(t) + t.lock_or_skip(RowChange::keeps_keys))),
       set_aside(set_rank(t, own_rank(t), where_job(t, rank_of(t) + " > 0"))),
       release(set_rank(t, "NULL", where_job(t, gives_up_key(t)))),
-      promote(set_rank(t, "0", where_job(t, rank_of(t) + " > 0"))) {}
+      promote(set_rank(t, "0", where_job(t, rank_of(t) + " > 0"))),
+      demote(set_rank(t, own_rank(t), where_job(t, rank_of(t) + " = 0"))) {}
 
 UniqueWindowSql::UniqueWindowSql(const ControlSql& control) {
     const auto query = [&](const std::string& text) {

@@ -52,8 +52,9 @@ struct KeyLookup {
     const TableSql& t, const ControlSql& control, std::span<const std::string_view> keys,
     KeyLookup lookup = {});
 // Locks the job Parameter::id and selects its marked_headers(), if it is unleased and still has
-// Parameter::key and `rank`.
-[[nodiscard]] Statement lock_waiting_job(const TableSql& t, int rank, bool skips_locked);
+// Parameter::key and `rank`. Without `rank`, it must still be deferred.
+[[nodiscard]] Statement lock_waiting_job(
+    const TableSql& t, std::optional<int> rank, bool skips_locked);
 // Selects those of the jobs whose latest attempt may have crashed. If it was their last, they die at
 // their next claim.
 [[nodiscard]] Statement select_possibly_crashed(const TableSql& t, std::span<const Id> ids);
@@ -63,10 +64,6 @@ struct KeyLookup {
 // Selects the job that holds the key for which the job Parameter::id waits, or NULL, and that key.
 // No row if the job is not deferred.
 [[nodiscard]] Statement select_awaited_job(const TableSql& t);
-// Selects, for each of the jobs in `from`: its id, marked_headers(), and another job of `home` that holds
-// its key, or NULL. If the jobs may move, that job can be in any queue.
-[[nodiscard]] Statement select_key_holders(
-    const TableSql& from, std::span<const Id> ids, const TableSql& home, bool may_move);
 
 struct UniqueJobSql {
     explicit UniqueJobSql(const TableSql& t);
@@ -76,13 +73,16 @@ struct UniqueJobSql {
     // These read the subscription's deferred jobs. `promotable` selects the id, key and queue of up to
     // Parameter::limit that can take their key, and the ended job that still has rank 0, or NULL.
     // `replacing` selects the id and key of those with rank 2, and the failed job that each replaces.
-    Statement any_deferred, promotable, replacing;
+    // `outranking` selects the id and key of those that keep their result, and the job that holds the key
+    // although it is later in the claim order, and has no lease that lasts beyond Parameter::lease_cutoff.
+    Statement any_deferred, promotable, replacing, outranking;
     // These are about the job Parameter::id.
     Statement remove;
     Statement try_lock;  // selects a row unless another session has locked it
     Statement set_aside; // frees rank 1 or 2, but leaves the job deferred
     Statement release;   // frees the rank of a job that has ended
     Statement promote;   // moves a deferred job to rank 0
+    Statement demote;    // defers the job with rank 0
 };
 
 // A window outlasts its job, so it is a row of rowq_unique_windows. The comments give the parameters.

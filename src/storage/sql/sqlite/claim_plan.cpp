@@ -179,6 +179,9 @@ ClaimPlan claim_plan(const TableSql& t) {
             plan.requeue_expired = t.statement(
                 "UPDATE " + t.name + " SET " + set_requeued(t) +
                 where({in_subscription(t), is_abandoned(t)}));
+        if (t.table.strict_order())
+            plan.clear_expired = t.statement(
+                "UPDATE " + t.name + " SET " + clear_lease(t) + where({is_abandoned_job(t)}));
         return plan;
     }
     FileLockPlan plan{candidates(t), fifo_group_scan(t), recheck(t), std::nullopt};

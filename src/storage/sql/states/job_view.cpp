@@ -181,6 +181,13 @@ Sql marked_headers(const TableSql& t) {
            " END";
 }
 
+Sql may_keep_result(const TableSql& t) {
+    if (t.find(Role::headers) == nullptr) return "false";
+    return t.as_text(t.column(Role::headers)) + " LIKE '%" +
+           std::string(lifecycle::Marker::header) + "%" +
+           std::string(lifecycle::Marker::keep_result_field) + "%'";
+}
+
 // A ClientSession may key rows by column name, so each expression has its own.
 Sql select_stored_jobs(const JobView& view, std::string_view from) {
     const TableSql& t = view.t;

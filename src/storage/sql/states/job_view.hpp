@@ -64,6 +64,8 @@ struct JobView {
 [[nodiscard]] Sql may_have_marker(const TableSql& t);
 // An expression for the headers if they may, and otherwise NULL.
 [[nodiscard]] Sql marked_headers(const TableSql& t);
+// True of every job whose marker says that it keeps its result. Only for such jobs can others wait.
+[[nodiscard]] Sql may_keep_result(const TableSql& t);
 
 // "SELECT .. FROM ..", for control::read_stored_jobs(). `from`: a dead-letter table to read instead.
 [[nodiscard]] Sql select_stored_jobs(const JobView& view, std::string_view from = {});

@@ -129,7 +129,7 @@ private:
             query::bind(*leases->clear_expired, {.now = queue_.clock.now(), .id = job})});
     }
 
-    // Runs `change` in a transaction that has locked the deferred jobs that `select` finds, and the holders of
+    // Lets `change` finish a transaction that has locked the deferred jobs that `select` finds, and the holders of
     // their keys. Leaves out jobs that have changed, and holders that a worker may have.
     template <class Change>
     void change_holders(
@@ -169,7 +169,7 @@ private:
             std::vector<Contest> contests;
             for (const Id& id : guard.unclaimed(transaction, holders, queue_.clock.now()))
                 contests.push_back(by_holder.at(id));
-            return transaction.finish(change(transaction, t, contests));
+            return change(transaction, t, contests);
         };
         queue_.database.transact(work, limits_);
     }
@@ -192,7 +192,7 @@ private:
                 std::ranges::move(
                     control::effects_on(consumer_.config().effects, in, {t}, event, ids, now),
                     std::back_inserter(effects));
-            return claim::effect_calls(effects, std::move(deletions));
+            return in.finish(claim::effect_calls(effects, std::move(deletions)));
         };
         change_holders(sql_.replacing, 2, remove);
     }
@@ -201,7 +201,7 @@ private:
     // that waits for the first, and none of the three would ever run. So a job for which others can wait takes its key.
     void take_keys_from_later_jobs() const {
         bool has_taken = false;
-        const auto take = [&](db::Transaction&, const sql::TableSql&,
+        const auto take = [&](db::Transaction& in, const sql::TableSql&,
                               std::span<const Contest> contests) {
             std::vector<db::Call> changes;
             for (const auto& one : contests) {
@@ -209,7 +209,7 @@ private:
                 changes.push_back(query::bind(sql_.promote, {.id = one.deferred}));
             }
             has_taken = !changes.empty();
-            return changes;
+            return in.finish(changes);
         };
         change_holders(sql_.outranking, std::nullopt, take);
         if (has_taken) wake_process(queue_.table.name(), queue_.name);

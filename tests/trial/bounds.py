@@ -61,7 +61,8 @@ def memory(record):
     histories = defaultdict(list)
     for sample in record["samples"]:
         for process in sample["processes"]:
-            histories[process["program"], process["pid"]].append((sample["time"], process["mib"]))
+            identity = process["pid"], process["start_ticks"]  # ids are reused within an hour
+            histories[process["program"], identity].append((sample["time"], process["mib"]))
     peak, growth = defaultdict(float), defaultdict(float)
     for (program, _), history in histories.items():
         peak[program] = max(peak[program], *(mib for _, mib in history))

@@ -52,6 +52,7 @@ class Monitor:
                     process = {"pid": pid, "program": instance.program}
                     process["connections"] = connections[pid]
                     process["mib"] = int(fields[21]) * os.sysconf("SC_PAGE_SIZE") / 2**20
+                    process["start_ticks"] = int(fields[19])
                     process["cpu"] = (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
                     processes.append(process)
         return processes

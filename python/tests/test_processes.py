@@ -125,13 +125,14 @@ def test_no_job_is_lost_when_processes_are_killed(app, work, jobs):
 @pytest.mark.slow
 def test_memory_is_flat_over_a_million_tasks(app, work, push):
     worker = work("--in-process")
-    jobs = [app.external("nothing").prepare()] * 45_000 + [
+    jobs = [app.external("nothing").prepare()] * 4_500 + [
         app.external("nothing_async").prepare()
-    ] * 5_000
+    ] * 500
     kib = []
     for _ in range(20):
-        app.push_many(jobs)
-        push("nothing").result(SOON)
+        for _ in range(10):  # in small batches, so that the limit on a wait requires no speed
+            app.push_many(jobs)
+            push("nothing").result(SOON)
         kib.append(
             int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{worker.pid}/status").read_text())[1])
         )

@@ -102,6 +102,7 @@ TEST_P(StandardTable, does_not_share_its_default_lock_key_with_another_table) {
     EXPECT_EQ(find_registration(worker, "second").value().lock_key, own_key("second"));
     EXPECT_EQ(Admin(worker, standard_table(first)).cancel(1, {}), CancelResult::requested);
     gate.open();
+    worker.stop();
 }
 
 // Workers that are running may use the key "{id}".

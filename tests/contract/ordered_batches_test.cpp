@@ -269,9 +269,9 @@ TEST_P(OrderedBatches, keep_the_rate_of_each_key) {
 
 TEST_P(OrderedBatches, run_the_jobs_behind_a_deleted_one_again) {
     add_keys("aaaa");
+    Gate never;
     auto worker = broker();
     migrate(worker, {.table = "jobs"});
-    Gate never;
     subscribe(worker, handler([&](const Delivery& job) {
                   return number(job) == 2 && never.wait_for_stop(job.stop_token()) ? retry()
                                                                                    : ack();

@@ -43,9 +43,6 @@ TEST_P(Counts, at_least_twenty_jobs_share_a_commit) {
 // All subscriptions share the threads that renew leases and settle jobs.
 TEST_P(Counts, each_subscription_adds_only_its_worker_thread) {
     constexpr int subscriptions = 50;
-    // Sanitizers start a background thread along with the first user thread. Include it in the
-    // baseline.
-    std::thread([] {}).join();
     const auto before = threads();
     insert_range(session(), 1, subscriptions);
     session().run("UPDATE jobs SET queue = id");

@@ -30,8 +30,8 @@ void ResourceTrends::add(const std::string& name, long long value, long long sla
     series_[name].slack = slack;
 }
 
-void ResourceTrends::add_process(const std::string& name, int pid) {
-    add(name + ".kib", status_field(pid, "RssAnon"), 1'024);
+void ResourceTrends::add_process(const std::string& name, int pid, long long slack_kib) {
+    add(name + ".kib", status_field(pid, "RssAnon"), slack_kib);
     add(name + ".threads", status_field(pid, "Threads"), 2);
     long long descriptors = 0, sockets = 0, sqlite_files = 0;
     std::set<std::string> lock_files;

@@ -12,7 +12,7 @@ public:
     // `slack` is the growth that counts as noise.
     void add(const std::string& name, long long value, long long slack);
     // Adds the memory, descriptors, sockets and threads of a process.
-    void add_process(const std::string& name, int pid);
+    void add_process(const std::string& name, int pid, long long slack_kib = 1'024);
 
     [[nodiscard]] std::string latest() const;
 

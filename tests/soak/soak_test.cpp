@@ -97,7 +97,9 @@ protected:
         ASSERT_TRUE(eventually(
             4 * soon, [&] { return flows_->unfinished() == 0; }, 250ms))
             << "workflows are stuck";
-        resources_.add_process("workflows", flow_workers_.front()->pid());
+        // SQLite keeps prepared statements in the process, up to 500 for each connection. Workflows use so
+        // many that these caches fill for some 10,000 jobs, and are still growing when the soak ends.
+        resources_.add_process("workflows", flow_workers_.front()->pid(), sqlite() ? 2'048 : 1'024);
         resources_.add_process("plain", workers_[plain]->pid());
         resources_.add_process("tx", workers_[transactional]->pid());
         if (!sqlite()) resources_.add("sessions", sessions(), 6);
@@ -199,14 +201,28 @@ private:
         case 3: freeze(*workers_[below(workers_.size())]); return false;
         case 4: hold_table_lock(); return false;
         case 5: hold_row_locks(); return false;
-        case 6: terminate_sessions(session()); return true;
-        case 7: terminate_sessions(session(), of("random()", "", "RAND()") + " < 0.3"); return true;
+        case 6: end_sessions("true"); return true;
+        case 7: end_sessions(of("random()", "", "RAND()") + " < 0.3"); return true;
         case 8:
         case 9: some_relay().cut(); return true;
         case 10:
         case 11: stall(some_relay(), 4s, false); return true; // long enough for a failover
         default: stall(some_relay(), 600ms, true); return true;
         }
+    }
+
+    // PostgreSQL only signals a session. Until it has ended, the next push of this test could use it.
+    void end_sessions(const std::string& which) {
+        if (!postgres()) return static_cast<void>(terminate_sessions(session(), which));
+        const auto pids = session().column(
+            "SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND "
+            "backend_type = 'client backend' AND pid <> pg_backend_pid() AND " +
+            which);
+        const auto chosen = fmt::format("pid = ANY ('{{{}}}')", fmt::join(pids, ","));
+        terminate_sessions(session(), chosen);
+        EXPECT_TRUE(eventually([&] {
+            return session().number("SELECT count(*) FROM pg_stat_activity WHERE " + chosen) == 0;
+        }));
     }
 
     bool replace_mortal() {

@@ -114,10 +114,6 @@ def drain(app, **options):
 
 
 def command(name, *arguments, status=0, **options):
-    if name == "rowq" and os.environ.get("ROWQ_PYTHON_ASAN"):
-        # A preloaded ASan would start inside p11-kit's constructor, which then hangs at exit.
-        name = Path(rowq.__file__).with_name("bin") / name
-        options["env"] = options.get("env", os.environ) | {"LD_PRELOAD": ""}
     ended = subprocess.run(
         [BIN / name, *map(str, arguments)], capture_output=True, text=True, timeout=SOON, **options
     )

@@ -34,8 +34,6 @@ def configure(line):
 
 
 def manage(*arguments, **options):
-    if arguments[0] == "rowq":  # the CLI must not inherit a preloaded ASan; see command()
-        configure("import os, sys\nif sys.argv[1:2] == ['rowq']: os.unsetenv('LD_PRELOAD')")
     return command("python", "manage.py", *arguments, **options)
 
 

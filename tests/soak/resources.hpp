@@ -11,7 +11,7 @@ class ResourceTrends {
 public:
     // `slack` is the growth that counts as noise.
     void add(const std::string& name, long long value, long long slack);
-    // Adds the memory, descriptors, sockets and threads of a process.
+    // Adds the memory, descriptors, sockets and threads of a process. `slack_kib` is for its memory.
     void add_process(const std::string& name, int pid, long long slack_kib = 1'024);
 
     [[nodiscard]] std::string latest() const;

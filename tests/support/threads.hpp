@@ -10,8 +10,8 @@
 namespace rowq::test {
 
 inline std::ptrdiff_t threads() {
-    // TSan starts a thread of its own along with the first other one. Have it in every count, so that
-    // it is in no difference between two counts.
+    // TSan starts a background thread when the program starts its first thread. Make that happen
+    // before the first count, so that no test takes it for one of rowq's.
     static std::once_flag first_count;
     std::call_once(first_count, [] { std::thread([] {}).join(); });
     const std::filesystem::directory_iterator tasks("/proc/self/task");

@@ -40,7 +40,8 @@ public:
     ///
     /// @param url A connection URL whose user has the privilege to create it. A `sqlite:` URL
     ///   behaves like the default constructor.
-    /// @throws Error `connect`, `missing_driver` or `database`.
+    /// @throws Error `connect`, `missing_driver` or `database`; `invalid_config` if a pooler
+    ///   ignores the search path.
     explicit TestDatabase(std::string_view url);
 
     /// Returns the connection URL, for a Broker or your own migration tool.

@@ -144,7 +144,7 @@ TEST_P(BenchOnServers, creates_nothing_without_the_privileges) {
 
 TEST_P(BenchOnPostgres, skips_a_strategy_that_a_pooler_rules_out) {
     const char* proxy = std::getenv("ROWQ_TEST_PGBOUNCER");
-    ROWQ_SKIP_IF(proxy != nullptr ? std::nullopt : std::optional<std::string>("no PgBouncer"));
+    ROWQ_SKIP_IF(missing_pgbouncer());
     const auto pooled = with_database(proxy, session().one("SELECT current_database()"));
     const auto command = brief + ("--db '" + pooled + "' --claim advisory");
     const auto ended = run(command + " --claim lease");

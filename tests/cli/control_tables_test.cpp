@@ -262,7 +262,7 @@ TEST_P(ControlTablesOnPostgres, are_in_the_schema_of_the_job_table) {
 
 TEST_P(ControlTablesOnPostgres, work_through_pgbouncer) {
     const char* proxy = std::getenv("ROWQ_TEST_PGBOUNCER");
-    ROWQ_SKIP_IF(proxy != nullptr ? std::nullopt : std::optional<std::string>("no PgBouncer"));
+    ROWQ_SKIP_IF(missing_pgbouncer());
     drop_control_tables();
     const auto db =
         "--db '" + with_database(proxy, session().one("SELECT current_database()")) + "'";

@@ -345,7 +345,7 @@ class ReachedLimitBehindPooler : public ReachedLimitRoundTrips {
 protected:
     void expect_few_behind_pooler(const Limit& limit) {
         const char* const pooler = std::getenv("ROWQ_TEST_PGBOUNCER");
-        ROWQ_SKIP_IF(pooler != nullptr ? std::nullopt : std::optional<std::string>("no PgBouncer"));
+        ROWQ_SKIP_IF(missing_pgbouncer());
         expect_few_per_job(limit, Relay(option_of(pooler, "host"), option_of(pooler, "port")), 6);
     }
 };

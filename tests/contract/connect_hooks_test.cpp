@@ -102,7 +102,7 @@ TEST_P(OnConnectOnPostgres, sets_the_role_of_all_sessions_including_the_listener
 
 TEST_P(OnConnectOnPostgres, is_refused_behind_a_transaction_pooler) {
     const char* const pooler = std::getenv("ROWQ_TEST_PGBOUNCER");
-    ROWQ_SKIP_IF(pooler == nullptr ? std::optional<std::string>("no PgBouncer") : std::nullopt);
+    ROWQ_SKIP_IF(missing_pgbouncer());
     Broker broker(
         with_database(pooler, session().one("SELECT current_database()")),
         options().on_connect([](NewConnection&) { ADD_FAILURE(); }));

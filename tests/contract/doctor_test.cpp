@@ -641,7 +641,7 @@ TEST_P(DoctorOnSqlite, reports_a_file_that_every_user_can_write) {
 
 TEST_P(DoctorOnPostgres, reports_a_transaction_pooler) {
     const char* const pooler = std::getenv("ROWQ_TEST_PGBOUNCER");
-    ROWQ_SKIP_IF(pooler != nullptr ? std::nullopt : std::optional<std::string>("no PgBouncer"));
+    ROWQ_SKIP_IF(missing_pgbouncer());
     add_control_tables();
     const auto url = with_database(pooler, database_name());
     const auto diagnosis = examine_at(url, jobs());

@@ -89,7 +89,7 @@ TEST_P(FleetCostOnPostgres, of_steady_traffic_is_a_claim_for_several_jobs) {
 
 TEST_P(FleetCostOnPostgres, of_a_backlog_is_low_behind_a_pooler) {
     const char* const pooler = std::getenv("ROWQ_TEST_PGBOUNCER");
-    ROWQ_SKIP_IF(pooler != nullptr ? std::nullopt : std::optional<std::string>("no PgBouncer"));
+    ROWQ_SKIP_IF(missing_pgbouncer());
     const Relay relay(option_of(pooler, "host"), option_of(pooler, "port"));
     expect_cheap_backlog(relay, RelayTo(database()).url_with(relay.host_and_port()), 10);
 }

@@ -6,6 +6,7 @@
 #include "support/required.hpp"
 
 #include <rowq/internal/database.hpp>
+#include <rowq/testing.hpp>
 #if ROWQ_WITH_POSTGRES
 #include <rowq/native/postgres.hpp>
 #endif
@@ -18,11 +19,6 @@
 namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
-
-std::optional<std::string> missing_pgbouncer() {
-    if (std::getenv("ROWQ_TEST_PGBOUNCER") != nullptr) return std::nullopt;
-    return "no PgBouncer: set ROWQ_TEST_PGBOUNCER, or run under `tools/servers run --`";
-}
 
 class BehindPgbouncer : public QueueTest {
 protected:
@@ -77,6 +73,15 @@ TEST_P(LeasesBehindPgbouncer, outlast_a_lock_on_their_rows_and_leave_no_guard_be
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2));
     EXPECT_EQ(recorder->troubles().find("expired"), std::string::npos) << recorder->troubles();
+}
+
+// This PgBouncer ignores the option that selects the test's schema.
+TEST_P(LeasesBehindPgbouncer, a_test_database_is_refused_before_it_can_reach_real_jobs) {
+    const auto error = error_of([&] { const rowq::TestDatabase isolated(proxied()); });
+    ASSERT_TRUE(error);
+    EXPECT_EQ(error->code(), ErrorCode::invalid_config) << error->what();
+    EXPECT_EQ(
+        session().number("SELECT count(*) FROM pg_namespace WHERE nspname LIKE 'rowq_test%'"), 0);
 }
 
 TEST_P(BehindPgbouncer, jobs_run_once_and_settings_do_not_leak) {

@@ -231,7 +231,7 @@ TEST_P(SessionStateOfRowLocks, reset_all_does_not_break_a_serializable_ack) {
 
 TEST_P(SessionStateOnPostgres, settings_end_with_the_job_behind_pgbouncer) {
     const char* const proxy = std::getenv("ROWQ_TEST_PGBOUNCER");
-    ROWQ_SKIP_IF(proxy == nullptr ? std::optional<std::string>("no PgBouncer") : std::nullopt);
+    ROWQ_SKIP_IF(missing_pgbouncer());
     expect_settings_isolated(
         Via::run, with_database(proxy, session().one("SELECT current_database()")));
 }

@@ -1,5 +1,6 @@
 // A commit that waits for a missing standby keeps its session after the client has given up on it.
 #include "support/missing_standby.hpp"
+#include "support/postgres_database.hpp"
 
 #include <rowq/control.hpp>
 #include <rowq/tx.hpp>
@@ -10,8 +11,9 @@ using namespace std::chrono_literals;
 
 class StalledCommits : public StandbyTest {
 protected:
-    [[nodiscard]] Broker impatient_broker() {
-        return Broker(database().url(), options().statement_timeout(1s).lease(2s));
+    [[nodiscard]] Broker impatient_broker() { return impatient_broker(database().url()); }
+    [[nodiscard]] Broker impatient_broker(const std::string& url) {
+        return Broker(url, options().statement_timeout(1s).lease(2s));
     }
 
     // Pushes until one push succeeds or `times` have failed. Returns the last error.
@@ -139,6 +141,33 @@ TEST_P(StalledCommitsOnPostgres, of_a_renewal_do_not_cost_the_job_its_ack) {
     stop_waiting_for_standby();
     EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
     EXPECT_EQ(recorder->count(Event::Type::started), 1U) << recorder->troubles();
+}
+
+class StalledCommitsBehindPgbouncer : public StalledCommits {
+protected:
+    void SetUp() override {
+        ROWQ_SKIP_IF(missing_pgbouncer());
+        StalledCommits::SetUp();
+    }
+    [[nodiscard]] bool needs_pgbouncer() const override { return true; }
+};
+
+ROWQ_CASES(
+    StalledCommitsBehindPgbouncer, (std::vector<Case>{{Server::postgres, ClaimStrategy::lease}}));
+
+// rowq cannot identify its own sessions here, and counts all that wait for the standby.
+TEST_P(StalledCommitsBehindPgbouncer, cost_a_publisher_few_sessions) {
+    Broker broker = impatient_broker(
+        with_database(own_server->pgbouncer_url(), session().one("SELECT current_database()")));
+    Publisher<std::string> publisher(broker, jobs(), "q");
+    lose_standby();
+    ASSERT_TRUE(pushes_begin_to_fail(publisher));
+    const auto refusal = fail_to_push(publisher, 15);
+    EXPECT_LE(sessions(), 7);
+    ASSERT_TRUE(refusal);
+    EXPECT_EQ(refusal->cause(), ErrorCause::stalled_commits);
+    stop_waiting_for_standby();
+    EXPECT_TRUE(eventually([&] { return !fail_to_push(publisher, 1); }));
 }
 
 using AbandonedStatements = FaultTest;

@@ -19,7 +19,7 @@ protected:
     void SetUp() override {
         ROWQ_SKIP_IF(missing(GetParam().server));
         ::setenv("ROWQ_BINLOG", "on", 1);
-        if (!sqlite()) own_server.emplace(GetParam().server);
+        if (!sqlite()) own_server.emplace(GetParam().server, needs_pgbouncer());
         FaultTest::SetUp();
         if (postgres())
             session().run(
@@ -28,6 +28,8 @@ protected:
         if (GetParam().server == Server::mysql)
             session().run("INSTALL PLUGIN rpl_semi_sync_source SONAME 'semisync_source.so'");
     }
+
+    [[nodiscard]] virtual bool needs_pgbouncer() const { return false; }
 
     // From now on, commits wait. Those of session() do not.
     void lose_standby() {

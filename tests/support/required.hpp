@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <optional>
 #include <string>
 
@@ -15,3 +16,13 @@
         if (rowq::test::all_required()) FAIL() << *rowq_reason;                                    \
         GTEST_SKIP() << *rowq_reason;                                                              \
     }
+
+namespace rowq::test {
+
+// A reason for ROWQ_SKIP_IF.
+[[nodiscard]] inline std::optional<std::string> missing_pgbouncer() {
+    if (std::getenv("ROWQ_TEST_PGBOUNCER") != nullptr) return std::nullopt;
+    return "no PgBouncer: set ROWQ_TEST_PGBOUNCER, or run under `tools/servers run --`";
+}
+
+} // namespace rowq::test

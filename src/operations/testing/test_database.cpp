@@ -1,4 +1,5 @@
 // A temporary, isolated database for one test.
+#include "foundation/base/value_conversions.hpp"
 #include "operations/testing/simulation.hpp"
 #include "storage/db/database.hpp"
 #include "storage/db/url.hpp"
@@ -24,6 +25,18 @@ StatementResult run_on(db::Database& database, std::string sql, std::vector<Valu
     auto results = database.write(std::span(&call, 1));
     auto& result = results.front();
     return {std::move(result.column_names), result.affected, std::move(result.values)};
+}
+
+// A pooler may drop the option. The test would then use the real tables, and take their jobs.
+std::string with_search_path(std::string_view url, const std::string& schema) {
+    auto isolated = db::with_option(url, "options", "-csearch_path%3D" + schema);
+    const auto current = run_on(*db::open_database(isolated, {}), "SELECT current_schema()", {});
+    if (as_text(current.values.at(0)) != schema)
+        throw Error(
+            ErrorCode::invalid_config,
+            "cannot isolate a test database, because the connection ignores the search path in the "
+            "URL's options, as a pooler may; connect directly to PostgreSQL");
+    return isolated;
 }
 
 }} // namespace detail::testing
@@ -67,7 +80,7 @@ TestDatabase::TestDatabase(std::string_view url) : state_(std::make_shared<State
         detail::testing::run_on(*state_->server, dialect.create_schema(name), {});
         state_->drop_schema = dialect.drop_schema(name);
         state_->url = state_->server->kind() == db::Kind::postgres
-                          ? db::with_option(url, "options", "-csearch_path%3D" + name)
+                          ? detail::testing::with_search_path(url, name)
                           : db::with_path(url, name);
     }
     state_->database = db::open_database(state_->url, {});

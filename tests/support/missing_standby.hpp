@@ -26,7 +26,9 @@ protected:
                 "ALTER DATABASE " + session().one("SELECT current_database()") +
                 " SET synchronous_commit = on");
         if (GetParam().server == Server::mysql)
-            session().run("INSTALL PLUGIN rpl_semi_sync_source SONAME 'semisync_source.so'");
+            session().run(
+                "INSTALL PLUGIN rpl_semi_sync_" + primary() + " SONAME 'semisync_" + primary() +
+                ".so'");
     }
 
     [[nodiscard]] virtual bool needs_pgbouncer() const { return false; }
@@ -54,10 +56,12 @@ protected:
     }
 
 private:
-    [[nodiscard]] static std::string semi_sync() {
-        return GetParam().server == Server::mysql ? "rpl_semi_sync_source_"
-                                                  : "rpl_semi_sync_master_";
+    // The server's word for a primary. Only MySQL 8.0.26 and later execute the comment.
+    [[nodiscard]] std::string primary() {
+        return session().one("SELECT COALESCE(/*!80026 'source', */ 'master')");
     }
+
+    [[nodiscard]] std::string semi_sync() { return "rpl_semi_sync_" + primary() + "_"; }
 
     void set_standby_names(const std::string& names) {
         session().run("ALTER SYSTEM SET synchronous_standby_names = '" + names + "'");

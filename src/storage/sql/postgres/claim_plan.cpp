@@ -11,6 +11,7 @@
 #include "storage/sql/postgres/settle_and_renew.hpp"
 #include "storage/sql/shards.hpp"
 
+#include <algorithm>
 #include <functional>
 
 namespace rowq::detail::sql {

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <atomic>
 #include <set>
 
@@ -83,6 +84,46 @@ ROWQ_CASES(WorkflowOperating, cross_section());
 // For what does not depend on the claim strategy.
 using WorkflowDiagnosis = WorkflowOperating;
 ROWQ_CASES(WorkflowDiagnosis, cases_of(ClaimStrategy::lease));
+
+using KeysWithoutOrder = WorkflowOperating;
+ROWQ_CASES(KeysWithoutOrder, each_dialect_and_strategy());
+
+// Pushes ignore a redriven job until a worker has given it its key, so here its dependents get the key first.
+TEST_P(KeysWithoutOrder, go_to_a_redriven_job_for_which_their_holder_waits) {
+    create();
+    const auto parent = push("parent", {.unique_key = "a", .priority = 0});
+    const auto ancestor = push("ancestor", {.unique_key = "b", .priority = 5});
+    const auto member = push("member", {.unique_key = "c", .job_group = "g"});
+    const JobFilter older{.ids = {parent, ancestor, member}};
+    ASSERT_EQ(admin().cancel_all(older), 3);
+    ASSERT_EQ(admin().redrive(older), 3);
+    const auto between = push("between", {.after = {ancestor}});
+    const std::array holders{
+        push("child", {.unique_key = "a", .priority = 5, .after = {parent}}),
+        push("descendant", {.unique_key = "b", .priority = 0, .after = {between}}),
+        push("callback", {.unique_key = "c", .after_job_group = "g"})};
+    client().close_job_group("g");
+    start_workers();
+    for (const auto& id : holders) ASSERT_EQ(client().result(id, soon).state, ResultState::done);
+}
+
+TEST_P(KeysWithoutOrder, stay_with_a_waiting_job_that_has_no_parents) {
+    create();
+    const auto older = push("older", {.unique_key = "a"});
+    const auto parent = push("parent", {.unique_key = "b"});
+    const JobFilter both{.ids = {older, parent}};
+    ASSERT_EQ(admin().cancel_all(both), 2);
+    const auto holder = push("event", {.unique_key = "a"});
+    start_workers();
+    ASSERT_TRUE(becomes(holder, JobState::waiting));
+    workers.reset();
+
+    ASSERT_EQ(admin().redrive(both), 2);
+    const auto child = push("child", {.unique_key = "b", .after = {parent}});
+    start_workers();
+    ASSERT_EQ(client().result(child, soon).state, ResultState::done); // so keys have been passed on
+    EXPECT_EQ(state_of(older), JobState::deferred);
+}
 
 // In each test, a job's key is held by a later job, which stands behind one that waits for the first.
 class KeysInStrictOrder : public WorkflowOperating {

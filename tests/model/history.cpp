@@ -99,6 +99,22 @@ private:
         return found == history_.jobs.end() ? never : found->pushed.begin;
     }
 
+    // A job that has lost its key to a redriven one is ignored by pushes until it has the key again.
+    [[nodiscard]] bool may_have_lost_key(const Job& job, Time time) const {
+        return scenario_.has_workflows && (scenario_.is_strict() || !job.parents.empty()) &&
+               std::ranges::any_of(history_.jobs, [&](const Job& other) {
+                   return same_unique_key(job, other) && other.redriven < time;
+               });
+    }
+    // Finishing a wait for another job renews the attempts. A run that does not snooze has finished it.
+    [[nodiscard]] int last_attempt_of(const Job& job) const {
+        const auto renewed = std::ranges::find_if(history_.runs, [&](const Run& run) {
+            return run.job == job.number && !run.outcome.empty() && run.outcome != "snooze";
+        });
+        if (job.awaited == 0 || renewed == history_.runs.end()) return max_attempts;
+        return renewed->attempt - 1 + max_attempts;
+    }
+
     void check_fate(const Job& job) {
         const auto returned = [&](std::string_view outcome) {
             return count_runs(job, [&](const Run& run) { return run.outcome == outcome; }) > 0;
@@ -168,7 +184,7 @@ private:
         }
         if (had_claim(run) && start > job.cancelled.end && !job.cancel_was_pending)
             report("job {} started after it was cancelled", job.number);
-        if (run.attempt > max_attempts) report("job {} exceeded its attempts", job.number);
+        if (run.attempt > last_attempt_of(job)) report("job {} exceeded its attempts", job.number);
         if (start > history_.first_fault || start > job.redriven) return;
         const auto failures = count_runs(job, [&](const Run& earlier) {
             return earlier.time.begin < start && earlier.settled_as.starts_with("retry");
@@ -195,7 +211,8 @@ private:
         const Time start = second.time.begin;
         if (const auto* what = exclusion(first, second); what != nullptr && start < first.time.end)
             report("jobs {} and {} had the same {} at once", a.number, b.number, what);
-        if (a.number > b.number && same_unique_key(a, b) && start < b.redriven)
+        if (a.number > b.number && same_unique_key(a, b) && start < b.redriven &&
+            (scenario_.is_strict() || !may_have_lost_key(b, start)))
             report("the stale job {} ran after job {} of its unique key", b.number, a.number);
         const bool keeps_place = b.unique_key.empty() &&
                                  (start < b.redriven || scenario_.fifo_order == FifoOrder::strict);
@@ -287,7 +304,8 @@ private:
                                 count_runs(other, [&](const Run& run) {
                                     return settled_before(run) && run.outcome == "park";
                                 }) > 0;
-            if (push.result == PushOutcome::replaced && waited && starts_after(push.pushed.end))
+            if (push.result == PushOutcome::replaced && waited && starts_after(push.pushed.end) &&
+                !may_have_lost_key(other, push.pushed.end))
                 report("job {} ran after job {} had replaced it", other.number, push.number);
         }
         if (!served) report("no job of its unique key started after push {}", push.number);

@@ -54,7 +54,7 @@ public:
         const auto started = queue_.timeline.now();
         const bool promoted_many = promote_jobs() > upkeep_page / 2;
         delete_replaced_jobs();
-        if (queue_.table.strict_order()) take_keys_from_later_jobs();
+        take_keys_from_dependents();
         const auto ended = queue_.timeline.now();
         const auto rest = promoted_many ? 0s : std::min<Time::duration>(9 * (ended - started), 5s);
         rested_at = queue_.timeline.after_rest(rest);
@@ -197,9 +197,9 @@ private:
         change_holders(sql_.replacing, 2, remove);
     }
 
-    // A redrive or a move can defer a job behind a later one. In strict order, that one may stand behind a job
-    // that waits for the first, and none of the three would ever run. So a job for which others can wait takes its key.
-    void take_keys_from_later_jobs() const {
+    // A redrive or a move can defer a job behind one that waits for it, or in strict order behind one that follows
+    // such a job. None of them would ever run. So a job for which others can wait takes the key.
+    void take_keys_from_dependents() const {
         bool has_taken = false;
         const auto take = [&](db::Transaction& in, const sql::TableSql&,
                               std::span<const Contest> contests) {

@@ -39,7 +39,7 @@ std::string Marker::added_to(std::string_view headers) const {
     if (result_is_optional) fields.push_back({"optional", "true"});
     if (expires_at) fields.push_back({"expires_at", quote_json(format_timestamp(*expires_at))});
     if (!table.empty()) fields.push_back({"table", quote_json(table)});
-    if (has_parents) fields.push_back({"after", "true"});
+    if (has_parents) fields.push_back({std::string(parents_field), "true"});
     if (!job_group.empty()) fields.push_back({"group", quote_json(job_group)});
     auto members = split_json_object(headers).value_or(JsonMembers());
     std::erase_if(members, [](const JsonMember& one) { return one.name == header; });
@@ -57,7 +57,7 @@ std::optional<Marker> Marker::take_from(std::string& headers) {
         if (field.name == "optional") marker.result_is_optional = true;
         if (field.name == "expires_at") marker.expires_at = as_timestamp(column_value(field));
         if (field.name == "table") marker.table = as_text(column_value(field)).value_or("");
-        if (field.name == "after") marker.has_parents = true;
+        if (field.name == parents_field) marker.has_parents = true;
         if (field.name == "group") marker.job_group = as_text(column_value(field)).value_or("");
         if (field.name == keep_result_field)
             marker.keep_result = std::clamp<std::chrono::milliseconds>(

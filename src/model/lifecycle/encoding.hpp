@@ -49,6 +49,7 @@ inline constexpr std::string_view wait_mark_requirement =
 struct Marker {
     static constexpr std::string_view header = "rowq_workflow";
     static constexpr std::string_view keep_result_field = "keep_ms";
+    static constexpr std::string_view parents_field = "after";
     static constexpr std::chrono::hours max_duration{24 * 36'525};
 
     std::optional<std::chrono::milliseconds> keep_result = {};

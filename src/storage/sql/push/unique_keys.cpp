@@ -103,13 +103,20 @@ Sql waits_for_retry(const TableSql& t) {
     return conjunction({"NOT " + has_ended(t), is_unleased(t), has_failed});
 }
 
-// A job that waits does not need the key yet, and may be waiting for its holder. A job that a push has deferred
-// must follow those that were pushed before it, whatever the claim order is.
+// For key_holder(): the holder may be unable to start before the outer row has ended. A job that a push has
+// deferred must follow those that were pushed before it, whatever the claim order is.
+Sql may_depend_on_outer_job(const TableSql& t) {
+    const Sql has_own_rank = t.name + "." + rank_of(t) + " > 2";
+    if (!t.table.strict_order())
+        return conjunction({has_own_rank, has_wait_mark(t), may_have_parents(t)});
+    return conjunction(
+        {is_later_job(t), "(" + has_own_rank + " OR " + t.id + " > " + t.name + "." + t.id + ")"});
+}
+
+// A job that waits does not need the key yet, and may be waiting for its holder.
 Sql outranks_key_holder(const TableSql& t) {
-    const Sql may_precede =
-        "(" + t.name + "." + rank_of(t) + " > 2 OR " + t.id + " > " + t.name + "." + t.id + ")";
     const Sql can_yield =
-        conjunction({is_later_job(t), may_precede, "NOT " + has_ended(t), has_no_active_lease(t)});
+        conjunction({may_depend_on_outer_job(t), "NOT " + has_ended(t), has_no_active_lease(t)});
     return conjunction(
         {may_keep_result(t), "(" + has_wait_mark(t) + ") IS NOT TRUE",
          key_holder(t, can_yield) + " IS NOT NULL"});

@@ -74,7 +74,7 @@ struct UniqueJobSql {
     // Parameter::limit that can take their key, and the ended job that still has rank 0, or NULL.
     // `replacing` selects the id and key of those with rank 2, and the failed job that each replaces.
     // `outranking` selects the id and key of those that keep their result, and the job that holds the key
-    // although it is later in the claim order, and has no lease that lasts beyond Parameter::lease_cutoff.
+    // although it may depend on them, and has no lease that lasts beyond Parameter::lease_cutoff.
     Statement any_deferred, promotable, replacing, outranking;
     // These are about the job Parameter::id.
     Statement remove;

@@ -181,11 +181,22 @@ Sql marked_headers(const TableSql& t) {
            " END";
 }
 
-Sql may_keep_result(const TableSql& t) {
+namespace {
+
+Sql may_have_marker_field(const TableSql& t, std::string_view field) {
     if (t.find(Role::headers) == nullptr) return "false";
     return t.as_text(t.column(Role::headers)) + " LIKE '%" +
-           std::string(lifecycle::Marker::header) + "%" +
-           std::string(lifecycle::Marker::keep_result_field) + "%'";
+           std::string(lifecycle::Marker::header) + "%\"" + std::string(field) + "\"%'";
+}
+
+} // namespace
+
+Sql may_keep_result(const TableSql& t) {
+    return may_have_marker_field(t, lifecycle::Marker::keep_result_field);
+}
+
+Sql may_have_parents(const TableSql& t) {
+    return may_have_marker_field(t, lifecycle::Marker::parents_field);
 }
 
 // A ClientSession may key rows by column name, so each expression has its own.

@@ -66,6 +66,8 @@ struct JobView {
 [[nodiscard]] Sql marked_headers(const TableSql& t);
 // True of every job whose marker says that it keeps its result. Only for such jobs can others wait.
 [[nodiscard]] Sql may_keep_result(const TableSql& t);
+// True of every job whose marker says that it has parents.
+[[nodiscard]] Sql may_have_parents(const TableSql& t);
 
 // "SELECT .. FROM ..", for control::read_stored_jobs(). `from`: a dead-letter table to read instead.
 [[nodiscard]] Sql select_stored_jobs(const JobView& view, std::string_view from = {});

@@ -30,7 +30,8 @@ StatementResult run_on(db::Database& database, std::string sql, std::vector<Valu
 // A pooler may drop the option. The test would then use the real tables, and take their jobs.
 std::string with_search_path(std::string_view url, const std::string& schema) {
     auto isolated = db::with_option(url, "options", "-csearch_path%3D" + schema);
-    const auto current = run_on(*db::open_database(isolated, {}), "SELECT current_schema()", {});
+    const auto current =
+        run_on(*db::open_database(isolated, {}), sql::Dialect::select_current_schema(), {});
     if (as_text(current.values.at(0)) != schema)
         throw Error(
             ErrorCode::invalid_config,

@@ -266,6 +266,8 @@ public:
     // runs can fail with unique_violation on PostgreSQL; the caller should then retry.
     [[nodiscard]] virtual std::vector<std::string> init_ddl(const InitOptions& options) const = 0;
 
+    // Selects the first existing schema of the search path. Only PostgreSQL supports it.
+    [[nodiscard]] static std::string select_current_schema() { return "SELECT current_schema()"; }
     // DDL to create a schema, and to drop it with all its contents. Not supported by SQLite.
     [[nodiscard]] std::string create_schema(std::string_view name) const {
         return "CREATE SCHEMA " + quote(name);

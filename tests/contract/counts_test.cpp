@@ -121,10 +121,12 @@ TEST_P(RoundTrips, are_shared_by_a_hundred_idle_subscriptions) {
     // This ends before the pool closes its spare connections after 10 s, which would count as round trips.
     ASSERT_TRUE(eventually([&] { return clock->looks >= looks + 5; }));
     const std::chrono::duration<double> seconds = std::chrono::steady_clock::now() - since;
-    EXPECT_LE(between.statements() - statements, 4 + 4.4 * seconds.count())
+    // The connection prepares the poll and the probe at their first use, each under a lock timeout.
+    constexpr int preparations = 2 * 3;
+    EXPECT_LE(between.statements() - statements, preparations + 4 + 4.4 * seconds.count())
         << "a poll, its lock timeout, the listener's heartbeat, and a read-only probe every 3 s";
     EXPECT_LE(between.round_trips() - trips, 5 + 2.9 * seconds.count())
-        << "half of them are heartbeats";
+        << "the polls and the listener's heartbeats";
 }
 
 using CountsOfKeys = Counts;

@@ -125,6 +125,43 @@ TEST_P(KeysWithoutOrder, stay_with_a_waiting_job_that_has_no_parents) {
     EXPECT_EQ(state_of(older), JobState::deferred);
 }
 
+// A waiting job keeps its key, so the job that follows it could never end the wait.
+TEST_P(KeysWithoutOrder, make_it_an_error_to_await_the_job_that_follows) {
+    create();
+    const auto follow = [&](const Delivery& delivery, const std::string& key, PushOptions how) {
+        how.unique_key = key;
+        how.on_conflict = OnConflict::follow;
+        return Workflow(delivery).step(
+            "push", [&] { return rowq::to_string(push("follower", how)); });
+    };
+    const auto handler = [&](const std::string& task, const Delivery& delivery) {
+        const Workflow flow(delivery);
+        if (task == "job") flow.wait_for_jobs({follow(delivery, task, {})});
+        if (task == "group") {
+            follow(delivery, task, {.job_group = "g"});
+            flow.wait_for_job_group("g");
+        }
+        if (task == "other") {
+            follow(delivery, task, {});
+            flow.wait_for_jobs({1});
+        }
+    };
+    push("never runs", {.unique_key = "other"}, "another queue");
+    const std::array refused{
+        push("job", {.unique_key = "job"}), push("group", {.unique_key = "group"})};
+    const auto other = push("other", {.unique_key = "other"});
+    Broker broker = this->broker();
+    broker.subscribe(*table, "q", handler).poll_interval(often);
+    broker.start();
+    EXPECT_TRUE(becomes(other, JobState::waiting));
+    for (const auto& id : refused) {
+        const auto shown = [&] { return admin().show(id).value().job; };
+        ASSERT_TRUE(
+            eventually([&] { return shown().last_error || shown().state == JobState::waiting; }));
+        EXPECT_NE(shown().last_error.value_or("").find("needs its unique key"), std::string::npos);
+    }
+}
+
 // In each test, a job's key is held by a later job, which stands behind one that waits for the first.
 class KeysInStrictOrder : public WorkflowOperating {
 protected:
@@ -366,7 +403,8 @@ TEST_P(WorkflowDiagnosis, finds_cycles_through_awaits_groups_order_and_unique_ke
     push("sleep", {.partition_key = "h"}); // a wait behind this one ends
     push("child", {.partition_key = "h"});
     push("await 10", {.partition_key = "i"});
-    session().run("UPDATE rowq_jobs SET unique_key = 'k', unique_slot = id - 7 WHERE id IN (7, 8)");
+    session().run( // as after a redrive of job 8
+        "UPDATE rowq_jobs SET unique_key = 'k', unique_slot = 3 * (id - 7) WHERE id IN (7, 8)");
     start_workers();
     ASSERT_TRUE(eventually([&] { return admin().stats().queues.at(0).waiting.value == 9; }));
     session().run(

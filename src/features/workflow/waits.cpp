@@ -2,6 +2,7 @@
 
 #include "features/workflow/signals.hpp"
 #include "foundation/base/stable_hash.hpp"
+#include "storage/sql/push/unique_keys.hpp"
 #include "storage/sql/workflow/job_groups.hpp"
 #include "storage/sql/workflow/waits.hpp"
 
@@ -9,6 +10,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 
 namespace rowq::detail::workflow {
 
@@ -186,7 +188,10 @@ void Waiter::answer_with_first(Call& call, const Names& owners, Timeout timeout)
         } else if (has_timed_out) {
             return call.end(State::failed, std::nullopt);
         } else {
-            if (!jobs.empty()) reject_jobs_ordered_behind(jobs);
+            if (!jobs.empty()) {
+                reject_jobs_ordered_behind(jobs);
+                reject_jobs_deferred_behind(jobs);
+            }
             call.suspend(waits);
         }
     }
@@ -255,6 +260,24 @@ void Waiter::reject_jobs_ordered_behind(const Names& owners) const {
     }
 }
 
+// A waiting job also keeps its unique key.
+void Waiter::reject_jobs_deferred_behind(const Names& owners) const {
+    const auto& t = store_.statements().table();
+    if (!t.has(Role::unique_key)) return;
+    const auto select = sql::select_jobs_deferred_behind(t);
+    const std::array calls{query::bind(select, {.id = run_->id})};
+    const auto rows = store_.database()->read(calls, {.use = db::Use::application}).front();
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        const auto job = rowq::to_string(query::decode_id(select, rows.at(i, 0)).value_or(Id()));
+        const auto group = Marker::in(rows.at(i, 1)).job_group;
+        if (std::ranges::count(owners, owner::of(owner::job, job)) > 0 ||
+            std::ranges::count(owners, owner::of(owner::job_group, group)) > 0)
+            store_.reject(fmt::format(
+                "job {} cannot wait for job {}, which needs its unique key: push that one with another key",
+                run_->key, job));
+    }
+}
+
 // Stores a wait that has ended for each job or group, which keeps its result for later runs. Returns those waits.
 std::vector<Wait> Waiter::keep_results(const Names& owners) {
     Reader reader(store_);
@@ -288,6 +311,7 @@ void Waiter::wait_for_all(Call& call, const std::vector<Wait>& waits) {
     if (judge(waits, Reader(store_).outcomes(owners), store_.now()).kind == Verdict::Kind::ready)
         return;
     reject_jobs_ordered_behind(owners);
+    reject_jobs_deferred_behind(owners);
     call.suspend(waits);
 }
 

@@ -32,6 +32,7 @@ private:
     [[nodiscard]] std::vector<Wait> keep_results(const Names& owners);
     void wait_for_all(Call& call, const std::vector<Wait>& waits);
     void reject_jobs_ordered_behind(const Names& owners) const;
+    void reject_jobs_deferred_behind(const Names& owners) const;
 
     const std::shared_ptr<Run> run_;
     Store& store_ = run_->store;

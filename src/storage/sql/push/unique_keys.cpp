@@ -301,6 +301,17 @@ Statement select_awaited_job(const TableSql& t) {
         where_job(t, rank_of(t) + " > 0"));
 }
 
+Statement select_jobs_deferred_behind(const TableSql& t) {
+    const auto of_holder = [&](const std::string& column) {
+        return "(SELECT " + column + " FROM " + t.name + where_job(t) + ")";
+    };
+    const Sql same_key = t.equals(Role::unique_key, of_holder(t.column(Role::unique_key)));
+    const Sql same_queue = in_key_queue(t, of_holder(key_queue_of_row(t)));
+    return t.statement(
+        "SELECT " + t.id + ", " + marked_headers(t) + " FROM " + t.name + " AS rowq_deferred" +
+        where_in_ranks(t, 1, 2, conjunction({same_key, same_queue, "NOT " + has_ended(t)})));
+}
+
 UniqueJobSql::UniqueJobSql(const TableSql& t)
     : take_write_lock(set_rank(t, "NULL", " WHERE false")),
       any_deferred_in_table(t.statement(

@@ -64,6 +64,8 @@ struct KeyLookup {
 // Selects the job that holds the key for which the job Parameter::id waits, or NULL, and that key.
 // No row if the job is not deferred.
 [[nodiscard]] Statement select_awaited_job(const TableSql& t);
+// Selects the id and marked_headers() of the jobs that pushes have deferred behind the job Parameter::id.
+[[nodiscard]] Statement select_jobs_deferred_behind(const TableSql& t);
 
 struct UniqueJobSql {
     explicit UniqueJobSql(const TableSql& t);

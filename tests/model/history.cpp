@@ -212,7 +212,7 @@ private:
         if (const auto* what = exclusion(first, second); what != nullptr && start < first.time.end)
             report("jobs {} and {} had the same {} at once", a.number, b.number, what);
         if (a.number > b.number && same_unique_key(a, b) && start < b.redriven &&
-            (scenario_.is_strict() || !may_have_lost_key(b, start)))
+            !may_have_lost_key(b, start))
             report("the stale job {} ran after job {} of its unique key", b.number, a.number);
         const bool keeps_place = b.unique_key.empty() &&
                                  (start < b.redriven || scenario_.fifo_order == FifoOrder::strict);

@@ -190,6 +190,11 @@ protected:
         return session().number("SELECT count(*) FROM pg_dist_transaction") > 0;
     }
     void move_shard(int shard, const std::string& mode) {
+        // A move fails while Citus is still dropping the copy that an earlier one has left behind.
+        ASSERT_TRUE(eventually([&] {
+            session().run("CALL citus_cleanup_orphaned_resources()");
+            return session().number("SELECT count(*) FROM pg_dist_cleanup") == 0;
+        }));
         session().run(
             "SELECT citus_move_shard_placement(shardid, p.nodename, p.nodeport, n.nodename,"
             " n.nodeport, '" +

@@ -97,6 +97,7 @@ class Fixture(unittest.TestCase):
         """Returns the connection URL for rowq and the connection settings for the scripts."""
         if cls.database == "sqlite":
             path = str(cls.folder / "app.db")
+            Path(path).touch()  # Laravel does not create it
             return f"sqlite:{path}", dict(driver="sqlite", database=path, username="", password="")
         driver, port, variable = SERVERS[cls.database]
         if not os.environ.get(variable):

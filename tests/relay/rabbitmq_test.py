@@ -39,6 +39,11 @@ class Rabbitmq(scenarios.RealServer, support.RelayTest):
             channel.queue_bind(topic, "amq.topic")
         self.addCleanup(self.delete, topic)
 
+    def bring_up(self):
+        super().bring_up()
+        with self.connect() as connection:  # a crash can lose a binding that is only moments old
+            connection.channel().queue_bind(self.topic, "amq.topic")
+
     def delete(self, topic):
         with self.connect() as connection:
             connection.channel().queue_delete(topic)

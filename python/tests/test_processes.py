@@ -123,7 +123,9 @@ def test_no_job_is_lost_when_processes_are_killed(app, work, jobs):
 
 
 @pytest.mark.slow
-def test_memory_is_flat_over_a_million_tasks(app, work, push):
+def test_memory_is_flat_over_a_million_tasks(app, work, push, monkeypatch):
+    # Each of glibc's arenas keeps what it once needed, and their sum rises like a slow leak.
+    monkeypatch.setenv("MALLOC_ARENA_MAX", "1")
     worker = work("--in-process")
     jobs = [app.external("nothing").prepare()] * 4_500 + [
         app.external("nothing_async").prepare()

@@ -141,8 +141,9 @@ protected:
     // Leaves out what the test servers' settings, other tests and this table's indexes cause.
     [[nodiscard]] static std::string warnings_of(const Admin& by, const DoctorOptions& limits) {
         const std::set<std::string> unrelated{
-            "unsafe_durability",   "old_transaction", "purge_lag",   "connection_headroom",
-            "missing_claim_index", "schema_warning",  "claim_sorts", "claim_scans"};
+            "unsafe_durability",   "old_transaction",     "purge_lag",
+            "connection_headroom", "missing_claim_index", "schema_warning",
+            "claim_sorts",         "claim_scans",         "multixact_pressure"};
         std::string all;
         for (const auto& one : by.doctor(limits).findings) {
             if (one.severity != Severity::info && !unrelated.contains(one.code))

@@ -294,6 +294,7 @@ Probe pg_bloat(const TableSql& t) {
 }
 
 // Regular vacuums keep the age below half of the limit at which PostgreSQL forces one.
+// OFFSET 0 counts the waiters once. Otherwise the facts show a later count than the condition saw.
 Probe pg_multixact_pressure(const TableSql& t) {
     return {
         .problem = {.check = "multixacts", .code = "multixact_pressure"},
@@ -309,7 +310,8 @@ Probe pg_multixact_pressure(const TableSql& t) {
             " AND oid = {}) AS rowq_age,"
             " CAST(current_setting('autovacuum_multixact_freeze_max_age') AS bigint) AS rowq_limit,"
             " (SELECT count(*) FROM pg_stat_activity WHERE wait_event ILIKE 'multixact%')"
-            " AS rowq_waiters) AS rowq_state WHERE rowq_age > rowq_limit / 2 OR rowq_waiters >= {}",
+            " AS rowq_waiters OFFSET 0) AS rowq_state"
+            " WHERE rowq_age > rowq_limit / 2 OR rowq_waiters >= {}",
             any_relation(t), threshold::multixact_waiters)};
 }
 

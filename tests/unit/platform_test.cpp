@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 
 #include <array>
+#include <atomic>
 #include <csignal>
 #include <filesystem>
 #include <future>
@@ -150,6 +151,35 @@ TEST(Platform, a_session_includes_other_process_groups) {
     EXPECT_EQ(members.size(), 3U);
     EXPECT_EQ(std::ranges::count(members, innermost), 1);
     EXPECT_EQ(exit_status(shell), 128 + SIGKILL);
+}
+
+// Linux lists all locks of the machine in pages, and its list shifts between two of them.
+TEST(Platform, the_holder_of_a_lock_is_found_while_other_locks_come_and_go) {
+    const auto set_lock = [](const Descriptor& file, short type, off_t first, off_t bytes) {
+        struct flock lock {};
+        lock.l_type = type;
+        lock.l_start = first;
+        lock.l_len = bytes;
+        return fcntl(file.get(), F_SETLK, &lock) == 0;
+    };
+    auto path = (std::filesystem::temp_directory_path() / "rowq-lock-XXXXXX").string();
+    const Descriptor held(mkstemp(path.data()));
+    ASSERT_TRUE(set_lock(held, F_WRLCK, 7, 1));
+
+    std::atomic<bool> is_done = false;
+    auto others = std::async(std::launch::async, [&, file = anonymous_file()] {
+        while (!is_done) {
+            for (off_t byte = 0; byte < 400; byte += 2) set_lock(file, F_WRLCK, byte, 1);
+            set_lock(file, F_UNLCK, 0, 0);
+        }
+    });
+    int misses = 0;
+    for (int look = 0; look < 100; ++look)
+        if (write_lock_holder(path, 7).value_or(LockHolder{}).process != getpid()) ++misses;
+    EXPECT_EQ(misses, 0);
+    EXPECT_FALSE(write_lock_holder(path, 8));
+    is_done = true;
+    std::filesystem::remove(path);
 }
 
 TEST(Platform, resident_memory_is_known) { EXPECT_GT(resident_bytes(getpid()), 1'000'000U); }

@@ -58,12 +58,23 @@ private:
     Descriptor events_;
 };
 
+// Empty if the file cannot be read.
+std::string read_listing(const std::filesystem::path& path) {
+    std::ostringstream text;
+    text << std::ifstream(path).rdbuf();
+    return std::move(text).str();
+}
+
+// Linux returns /proc/locks in pages of whole entries. If locks are released between two pages, the
+// list shifts and the reader misses others. A listing this short has come in one page.
+constexpr std::size_t complete_listing_bytes = 2048;
+
 // The process that `listing` gives for a write lock on a byte of `file`, or -1 for an open file
 // description lock. A holder's line looks like this, after "lock:" in a descriptor's fdinfo. A
 // waiter's has "->" after the number.
 //   1: POSIX  ADVISORY  WRITE 4711 fe:00:1234567 120 120
 std::optional<pid_t> listed_writer(const std::string& listing, const std::string& file, long byte) {
-    std::ifstream locks(listing);
+    std::istringstream locks(listing);
     for (std::string line; std::getline(locks, line);) {
         std::istringstream words(line);
         std::string number, kind, strictness, access, place, end;
@@ -87,8 +98,9 @@ std::vector<std::filesystem::path> readable_entries(const std::filesystem::path&
     return entries;
 }
 
-// An open file description lock belongs to no process, so this looks for one with its descriptor.
-std::optional<pid_t> description_writer(
+// Looks for the lock at the descriptors of each process, which is slower than /proc/locks. It also
+// finds an open file description lock, which belongs to no process.
+std::optional<pid_t> writer_by_descriptor(
     const std::filesystem::path& path, const std::string& file, long byte) {
     for (const auto& folder : readable_entries("/proc")) {
         const auto process =
@@ -97,7 +109,7 @@ std::optional<pid_t> description_writer(
         for (const auto& descriptor : readable_entries(folder / "fd")) {
             std::error_code error;
             if (std::filesystem::read_symlink(descriptor, error).filename() == path.filename() &&
-                listed_writer(folder / "fdinfo" / descriptor.filename(), file, byte))
+                listed_writer(read_listing(folder / "fdinfo" / descriptor.filename()), file, byte))
                 return process;
         }
     }
@@ -138,8 +150,10 @@ std::optional<LockHolder> write_lock_holder(const std::string& path, long byte) 
     if (::stat(path.c_str(), &status) != 0) return std::nullopt;
     const std::string file =
         fmt::format("{:02x}:{:02x}:{}", major(status.st_dev), minor(status.st_dev), status.st_ino);
-    std::optional<pid_t> process = listed_writer("/proc/locks", file, byte);
-    if (process == -1) process = description_writer(path, file, byte);
+    const std::string listing = read_listing("/proc/locks");
+    std::optional<pid_t> process = listed_writer(listing, file, byte);
+    const bool may_be_missed = !process && listing.size() > complete_listing_bytes;
+    if (process == -1 || may_be_missed) process = writer_by_descriptor(path, file, byte);
     if (!process || *process <= 0) return std::nullopt;
     return LockHolder{*process, program_of(*process)};
 }

@@ -134,7 +134,9 @@ protected:
         session().run("CREATE TABLE orders (n integer)");
         for (const auto& level : levels()) {
             SCOPED_TRACE(level);
-            session().run("DELETE FROM jobs; DELETE FROM orders");
+            // InnoDB keeps a deleted key in the index for a while, and a race for it may deadlock.
+            session().run(mysql() ? "TRUNCATE jobs" : "DELETE FROM jobs");
+            session().run("DELETE FROM orders");
             if (!sqlite()) { // all snapshots predate the winner's commit
                 for (const auto& one : own) begin(*one, level);
             }

@@ -59,12 +59,6 @@ std::string encoded_step_value(F& function, Argument& argument) {
     }
 }
 
-template <class Returned>
-auto decoded_step_value([[maybe_unused]] const std::string& stored) {
-    if constexpr (!std::is_void_v<Returned>)
-        return OwningType<Returned>(DefaultCodec<OwningType<Returned>>{}.decode(stored));
-}
-
 // Specialisations derive from StepConnection, are constructed from a T&, and have a member function
 // transaction(), whose result a step's function may take. See rowq/bridges/.
 template <class T>
@@ -77,7 +71,8 @@ struct StepOptions {
     /// Tells apart the steps that share a name, such as the item of a loop. At most 200 bytes of UTF-8.
     std::string key = {};
     /// How often the step is tried before its handler sees the failure. These attempts are counted apart from
-    /// those of the job. Default: the job's max_attempts.
+    /// those of the job. Default: the job's max_attempts. Only an exception from the step counts: a crash or the
+    /// job's timeout uses an attempt of the job, which can die without compensating. So put a time limit inside the step.
     std::optional<int> max_attempts = {};
     /// The delay before the second attempt. It doubles each time, and jitter cuts it by up to half. Meanwhile the
     /// job holds no worker. Default: that of the job.
@@ -150,14 +145,22 @@ struct ParallelStep {
 struct StepResult {
     std::string value = {};                 ///< as stored; may be binary
     std::optional<StepFailed> failure = {}; ///< set if the step has failed for good
+    std::string name = {};                  ///< as in StepInfo::name
 
     /// Decodes the value with DefaultCodec<T>. A view is valid as long as this object.
-    /// @throws StepFailed if the step has failed; or what the codec throws.
+    /// @throws StepFailed if the step has failed, and JobFailure if the codec refuses the value.
     template <class T = std::string>
     T get() const {
         if (failure) throw StepFailed(*failure);
-        return DefaultCodec<T>{}.decode(value);
+        try {
+            return DefaultCodec<T>{}.decode(value);
+        } catch (const std::exception& error) {
+            reject_value(error);
+        }
     }
+
+private:
+    [[noreturn]] ROWQ_API void reject_value(const std::exception& cause) const;
 };
 
 /// Adapts a connection of your own to the broker's database, so that a step can commit on it.

@@ -135,8 +135,8 @@ struct Winner {
 ///
 /// They form one sequence, the job's *journal*. After a crash, a failure or a wait, the handler runs again from its
 /// start. This *replay* must make the same calls in the same order, and gets the stored outcome of each. If it asks
-/// for something else, or succeeds before the last one, the attempt fails before any new work is done. A run
-/// that makes no call at all is not checked. Names of steps, events, signals and job groups are 1 to 200 bytes of
+/// for something else, or succeeds before the last one, the attempt fails before any new work is done. That
+/// includes a replay that returns before its first call. Names of steps, events, signals and job groups are 1 to 200 bytes of
 /// UTF-8 without zero bytes.
 ///
 /// Every step and wait can throw Suspended and Interrupted; JobFailure if the handler breaks a rule; and Error:
@@ -151,7 +151,7 @@ struct Winner {
 /// The job is suspended or settled only after its open call has ended.
 class ROWQ_API Workflow {
 public:
-    /// Counted from when the job first got to the wait. At most 100 years. Empty: none.
+    /// Counted from when the job first got to the wait. At most 100 years; a negative one means zero. Empty: none.
     using Timeout = std::optional<std::chrono::milliseconds>;
 
     /// Sends no statement. @throws Error `closed` if the delivery's broker is gone.
@@ -167,11 +167,11 @@ public:
     ///   crash can make it run again, but what it writes and pushes through the Tx commits with its
     ///   value, and so exactly once.
     /// @returns The stored value. If two workers finish the step, both get that of the first.
-    /// @throws StepFailed if the step has failed for good.
+    /// @throws StepFailed if the step has failed for good, and JobFailure if its stored value no longer decodes.
     template <class F>
     auto step(std::string_view name, F&& function, const StepOptions& options = {}) const {
         using namespace detail::workflow;
-        return decoded_step_value<StepValue<F, Tx>>(
+        return value_of<StepValue<F, Tx>>(
             run_step(name, options, [&](Tx& tx) { return encoded_step_value(function, tx); }));
     }
 
@@ -192,10 +192,9 @@ public:
         const StepOptions& options = {}) const {
         using namespace detail::workflow;
         if constexpr (std::derived_from<Connection, StepConnection>) {
-            return decoded_step_value<StepValue<F, Connection>>(
-                run_step(name, options, connection, [&] {
-                    return encoded_step_value(function, connection);
-                }));
+            return value_of<StepValue<F, Connection>>(run_step(name, options, connection, [&] {
+                return encoded_step_value(function, connection);
+            }));
         } else {
             StepConnectionOf<Connection> adapted(connection);
             return step(
@@ -220,7 +219,7 @@ public:
     /// @returns Whether the job had finished it with success.
     bool removed(std::string_view name, std::string_view key = {}) const;
 
-    /// Waits until `duration`, at most 100 years, has passed since the job first got here.
+    /// Waits until `duration`, at most 100 years, has passed since the job first got here. A negative one means zero.
     void sleep(std::string_view name, std::chrono::milliseconds duration) const;
 
     /// Waits for an event, which may have been sent already; see WorkflowClient::send_event().
@@ -265,13 +264,25 @@ public:
     // Ends the handler's calls, and throws whatever would override an ack.
     // Sends no statement.
     void close() const;
+    // Like StepResult::get(), but a value that does not decode fails the job whatever its handler does.
+    template <class Returned>
+    auto value_of(const StepResult& result) const {
+        if (result.failure) throw StepFailed(*result.failure);
+        try {
+            if constexpr (!std::is_void_v<Returned>)
+                return result.get<detail::OwningType<Returned>>();
+        } catch (const JobFailure& failure) {
+            halt(failure);
+            throw;
+        }
+    }
     /// @endcond
 
 private:
-    [[nodiscard]] std::string run_step(
+    [[nodiscard]] StepResult run_step(
         std::string_view name, const StepOptions& options,
         const detail::workflow::StepBody& body) const;
-    [[nodiscard]] std::string run_step(
+    [[nodiscard]] StepResult run_step(
         std::string_view name, const StepOptions& options, StepConnection& connection,
         const std::function<std::string()>& body) const;
 

@@ -67,7 +67,7 @@ class Codec:
 
 @dataclasses.dataclass(frozen=True, slots=True)
 class ResultType:
-    """The work is done by then, so a result that contradicts its annotation stays plain JSON."""
+    """The work is done by then, so a value that contradicts its annotation is still stored."""
 
     codec: Codec
     annotation: Any
@@ -81,10 +81,11 @@ class ResultType:
             raise EncodeError(f"{what} cannot be stored: {error}") from None
         return encode(data, what)
 
-    def decode(self, data: object) -> Any:
-        with contextlib.suppress(ValueError):
+    def decode(self, data: object, what: str) -> Any:
+        try:
             return self.codec.decode(data, self.annotation)
-        return data
+        except Exception as error:
+            raise EncodeError(f"{what} does not fit its return annotation: {error}") from None
 
 
 @contextlib.contextmanager

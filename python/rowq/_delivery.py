@@ -13,7 +13,7 @@ from uuid import UUID
 from . import _protocol
 from ._calls import Calls, off_loop
 from ._direct_call import DirectJob
-from ._errors import ConfigError, WaitTimeoutError, interruption_for
+from ._errors import ConfigError, EncodeError, WaitTimeoutError, interruption_for
 from ._jobs import (
     Job,
     JobGroup,
@@ -21,12 +21,22 @@ from ._jobs import (
     JobResult,
     id_of,
     name_of,
+    read_value,
     typed_result,
 )
 from ._pushes import NewJob
 from ._steps import StepResult, Steps, raised_in_step
 from ._tasks import Exceptions, Task, called_directly
-from ._values import MAX_VALUE_BYTES, Duration, Id, checked_name, decode, microseconds, to_datetime
+from ._values import (
+    MAX_VALUE_BYTES,
+    Duration,
+    Id,
+    checked_name,
+    decode,
+    microseconds,
+    span_from_now,
+    to_datetime,
+)
 from ._waiting import awaitable
 
 P = ParamSpec("P")
@@ -172,7 +182,9 @@ class Delivery:
 
         A crash between the two repeats the call. If `function` raises, a later run tries it again,
         with the task's `max_attempts` and backoff. Raises `StepFailed` after the last attempt, and
-        `Interrupted` if the job has to stop. A step cannot contain a step or a wait.
+        `Interrupted` if the job has to stop. A step cannot contain a step or a wait. The job dies
+        if an argument is a database connection or session with an open transaction. The attempt
+        fails if the stored value does not fit the function's return annotation.
         """
         return self.using().step(name, function, *args, **kwargs)
 
@@ -218,7 +230,9 @@ class Delivery:
 
         - `key`: tells apart the steps that share a name, as in a loop.
         - `max_attempts`, `backoff`: counted apart from the job's attempts. `backoff` is the first
-          and the longest delay. Default: those of the task.
+          and the longest delay. Default: those of the task. Only an exception from the step counts:
+          a crash or the task's timeout uses an attempt of the job, which can die without
+          compensating. So put a time limit inside the step.
         - `retry_on`: after any other exception, the step has failed for good. Default: that of the
           task or, if you give `max_attempts`, any exception.
         - `concurrency`: how many steps of `parallel` run at once.
@@ -254,8 +268,8 @@ class Delivery:
         return bool(self._call("removed", name=checked_name(name), key=_key(key))["was_done"])
 
     def sleep(self, name: str, duration: Duration) -> None:
-        """Waits until `duration` has passed since the job first got here."""
-        milliseconds = microseconds(duration, "duration") // 1_000
+        """Waits until `duration` has passed since the job first got here. A negative one is 0."""
+        milliseconds = span_from_now(duration, "duration") // 1_000
         self._call("sleep", name=checked_name(name), duration=milliseconds)
 
     def wait_for_event(self, name: str, timeout: Duration | None = None) -> Any:
@@ -296,7 +310,7 @@ class Delivery:
         if first["timed_out"]:
             raise WaitTimeoutError(f'nothing has ended the wait "{name}" in time')
         target, job = first["name"], first.get("result")
-        result = typed_result(handles[target], _read_result(job)) if job else None
+        result = self._typed_result(handles[target], job) if job else None
         sent = result.value if result else decode(_protocol.bytes_in(first, "value"))
         return Winner(first["winner"], target, sent, result)
 
@@ -304,7 +318,7 @@ class Delivery:
         """Waits until up to 1,000 jobs have ended in any way, and returns their results."""
         jobs = list(jobs)
         results = self._call("wait_for_jobs", jobs=[str(id_of(job)) for job in jobs])["results"]
-        return list(map(typed_result, jobs, map(_read_result, results)))
+        return list(map(self._typed_result, jobs, results))
 
     def wait_for_job_group(self, group: JobGroup | str) -> JobGroupStatus:
         """Waits until a job group is complete."""
@@ -337,6 +351,12 @@ class Delivery:
         with self._own_calls().call() as job:
             return job.call(type, **members)
 
+    def _typed_result(self, job: Job[Any] | Id, stored: _protocol.Message) -> JobResult[Any]:
+        try:
+            return typed_result(job, _read_result(stored))
+        except EncodeError as error:
+            self._job.fail_attempt(f"{error}; let the annotation accept that value")
+
     def _wait_for(self, what: str, name: str, timeout: Duration | None) -> Any:
         reply = self._call(f"wait_for_{what}", name=checked_name(name), timeout=_limit(timeout))
         if reply["timed_out"]:
@@ -345,7 +365,7 @@ class Delivery:
 
 
 def _read_result(one: _protocol.Message) -> JobResult[Any]:
-    value = decode(_protocol.bytes_in(one, "value"))
+    value = read_value(_protocol.bytes_in(one, "value"))
     ended_at = to_datetime(round(one["ended_at"] * 1e3) if "ended_at" in one else None)
     return JobResult(_protocol.id_in(one), one["state"], value, one["error"], ended_at)
 
@@ -358,4 +378,4 @@ def _key(key: object) -> str:
 
 
 def _limit(timeout: Duration | None) -> int | None:
-    return None if timeout is None else microseconds(timeout, "timeout") // 1_000
+    return None if timeout is None else span_from_now(timeout, "timeout") // 1_000

@@ -10,7 +10,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar, cast
 
 from ._connector import Client
-from ._errors import ConfigError, ConnectError, JobFailedError
+from ._errors import ConfigError, ConnectError, EncodeError, JobFailedError
 from ._history import History, RunRecord
 from ._signature import TaskSignature
 from ._values import Duration, Id, checked_name, decode, encode, to_datetime
@@ -22,6 +22,9 @@ if TYPE_CHECKING:
 
 R = TypeVar("R", covariant=True)
 
+# The result of a Django task is an object with what Django needs. This member has the task's value.
+WRAPPED_VALUE = "rowq_value"
+
 
 @dataclass(frozen=True)
 class JobResult(Generic[R]):
@@ -29,7 +32,7 @@ class JobResult(Generic[R]):
 
     `state` is "pending", "done", "dead", "cancelled", "expired", "deleted" or "dropped". `value` is
     what a done job has returned, decoded if it is JSON. `error` says why any other has ended, or
-    why the value of a group's member could not be kept.
+    why the value could not be kept or converted.
     """
 
     id: Id
@@ -45,9 +48,14 @@ class JobResult(Generic[R]):
         return cast(R, self.value)
 
 
+def read_value(stored: bytes | None) -> Any:
+    value = decode(stored)
+    return value.get(WRAPPED_VALUE, value) if isinstance(value, dict) else value
+
+
 def read_results(rows: list[_Result]) -> list[JobResult[Any]]:
     return [
-        JobResult(id, state, decode(value), error, to_datetime(ended_at))
+        JobResult(id, state, read_value(value), error, to_datetime(ended_at))
         for id, state, value, error, ended_at in rows
     ]
 
@@ -91,7 +99,16 @@ class Job(Generic[R]):
 
     def status(self) -> JobResult[R]:
         """Returns the result so far. Raises `NotFoundError` unless it is kept."""
-        return typed_result(self, read_results(self._client.engine().results([self.id]))[0])
+        [result] = read_results(self._client.engine().results([self.id]))
+        try:
+            return typed_result(self, result)
+        except EncodeError as error:
+            return replace(result, value=None, error=str(error))
+
+    def _stored_result(self) -> Any:
+        """Returns the value as plain JSON, with any object that wraps it."""
+        [(_, _, stored, _, _)] = self._client.engine().results([self.id])
+        return decode(stored)
 
     def result(self, timeout: Duration | None = None) -> R:
         """Waits for the job, by default for ever, and returns what its task has returned.
@@ -173,10 +190,11 @@ class Job(Generic[R]):
 
 
 def typed_result(job: Job[Any] | Id, result: JobResult[Any]) -> JobResult[Any]:
-    """Only a handle that knows its task can convert the value."""
+    """Only a handle that knows its task can convert the value. Raises `EncodeError`."""
     if not isinstance(job, Job) or job._signature is None or result.value is None:
         return result
-    return replace(result, value=job._signature.result.decode(result.value))
+    what = f"the result of job {result.id}"
+    return replace(result, value=job._signature.result.decode(result.value, what))
 
 
 def ids_of(jobs: Any) -> list[Id]:

@@ -20,7 +20,7 @@ from ._errors import (
 from ._protocol import Job
 from ._tasks import Handler
 from ._tracebacks import class_path, report
-from ._values import MAX_VALUE_BYTES, microseconds
+from ._values import MAX_VALUE_BYTES, span_from_now
 
 
 def ack(job: Job, handler: Handler, value: object) -> None:
@@ -48,7 +48,7 @@ def fail(job: Job, handler: Handler, error: BaseException) -> None:
     delay, error = None, _deciding(error)
     try:
         if isinstance(error, (RetryAfter, Snooze)):
-            delay = microseconds(error.delay, "the delay") / 1e3
+            delay = span_from_now(error.delay, "the delay") / 1e3
     except Exception as invalid:
         error = invalid
     # A library may have made another exception of the interruption.

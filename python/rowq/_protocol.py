@@ -229,6 +229,11 @@ class Job:
         self.call("halt", error=message, dead=True)
         raise WorkflowError(message)
 
+    def fail_attempt(self, message: str) -> NoReturn:
+        """Fails this attempt, even if its task catches the error."""
+        self.call("halt", error=message)
+        raise WorkflowError(message)
+
     def end(self, outcome: str, **members: object) -> None:
         self._connection.end(
             self, {"type": "outcome", "outcome": outcome, "ready": True, **members}

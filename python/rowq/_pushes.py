@@ -11,7 +11,7 @@ from ._connector import Client, Write
 from ._errors import ConfigError
 from ._jobs import Job, JobGroup, ids_of, name_of
 from ._signature import TaskSignature
-from ._values import Duration, Id, encode, from_datetime, microseconds
+from ._values import Duration, Id, encode, from_datetime, microseconds, span_from_now
 
 R = TypeVar("R", covariant=True)
 T = TypeVar("T")
@@ -70,7 +70,9 @@ def _to_native(name: str, value: Any) -> object:
     match name:
         case "keep_result" if isinstance(value, bool):
             return microseconds(timedelta(days=1), name) if value else None
-        case "delay" | "expires" | "unique_window" | "keep_result":
+        case "delay" | "expires":
+            return span_from_now(value, name)
+        case "unique_window" | "keep_result":
             return microseconds(value, name)
         case "due_at":
             return from_datetime(value, name)

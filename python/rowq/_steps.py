@@ -36,6 +36,7 @@ from ._sessions import Session, adapt, push_async
 from ._step_transactions import (
     MissingRow,
     Statements,
+    as_connection,
     checked_connection,
     is_in_transaction,
     require_transaction,
@@ -44,7 +45,7 @@ from ._step_transactions import (
 )
 from ._tasks import Exceptions, Task
 from ._tracebacks import report, text_of
-from ._values import MAX_VALUE_BYTES, Id, checked_name, decode, encode, microseconds
+from ._values import MAX_VALUE_BYTES, Id, checked_name, decode, encode, span_from_now
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -54,8 +55,8 @@ raised_in_step = contextvars.ContextVar[list[str]]("rowq.raised_in_step")
 
 _IN_TRANSACTION = (
     'step "{}" is inside an open transaction, whose rollback would undo its writes but not the '
-    "step: end that transaction first, and let each step commit by itself with "
-    "job.using(connection=connection).step(...)"
+    "step: end that transaction first (a query opens one too), and let each step commit by itself "
+    "with job.using(connection=connection).step(...)"
 )
 
 
@@ -77,7 +78,7 @@ class StepResult(Generic[R]):
 @dataclass
 class _Step:
     name: str
-    function: Callable[[], Any]
+    function: functools.partial[Any]
     returned: ResultType
     has_raised: bool = False  # its function, and not the transaction around it
 
@@ -92,11 +93,20 @@ class _Step:
             job.kill(f"{what} exceeds 1 MiB: store it elsewhere, and return its location")
         return text
 
-    def result(self, stored: Message) -> StepResult[Any]:
+    def arguments(self) -> list[object]:
+        """Includes the object of a method, and the arguments that a `partial` has bound."""
+        call = self.function
+        return [getattr(call.func, "__self__", None), *call.args, *call.keywords.values()]
+
+    def result(self, job: _protocol.Job, stored: Message) -> StepResult[Any]:
         if "failure" in stored:
             return StepResult(self.name, failure=_stored_failure(stored["failure"]))
         value = decode(_protocol.bytes_in(stored, "value"))
-        return StepResult(self.name, self.returned.decode(value))
+        what = f'the stored value of step "{self.name}"'
+        try:
+            return StepResult(self.name, self.returned.decode(value, what))
+        except EncodeError as error:
+            job.fail_attempt(f"{error}; let it accept that value, or redrive from that step")
 
 
 class Steps:
@@ -123,10 +133,10 @@ class Steps:
         step = self._step(name, function, *args, **kwargs)
         connection = self._checked_connection(for_coroutine=False)
         with self._calls.call():
-            self._refuse_open_transaction(name, connection)
+            self._refuse_open_transaction(name, [step], connection)
             if (reply := self._begin(name))["attempt"]:
                 reply = self._attempt(0, step, connection)
-        return cast(R, step.result(reply["results"][0]).get())
+        return cast(R, step.result(self._job, reply["results"][0]).get())
 
     async def astep(
         self, name: str, function: Callable[P, Awaitable[R]], /, *args: P.args, **kwargs: P.kwargs
@@ -135,10 +145,10 @@ class Steps:
         step = self._step(name, function, *args, **kwargs)
         connection = self._checked_connection(for_coroutine=True)
         async with self._calls.acall():
-            self._refuse_open_transaction(name, connection)
+            self._refuse_open_transaction(name, [step], connection)
             if (reply := await off_loop(lambda: self._begin(name)))["attempt"]:
                 reply = await self._aattempt(0, step, connection)
-        return cast(R, step.result(reply["results"][0]).get())
+        return cast(R, step.result(self._job, reply["results"][0]).get())
 
     def parallel(self, name: str, steps: Mapping[str, Callable[[], R]], /) -> list[StepResult[R]]:
         """Like `Delivery.parallel`."""
@@ -154,17 +164,17 @@ class Steps:
                 return work(index)
 
         with self._calls.call():
-            self._refuse_open_transaction(name, None)
+            self._refuse_open_transaction(name, members)
             if self._connector._is_temporary:  # only this thread has the test's connections
                 first = self._begin(name, parallel=[*steps], concurrency=1)
-                return _results_in([first, *map(work, first["attempt"])], members)
+                return self._results_in([first, *map(work, first["attempt"])], members)
             first = self._begin(name, parallel=[*steps])
             with ThreadPoolExecutor(self._options["concurrency"], "rowq-step") as threads:
                 running = [
                     threads.submit(contextvars.copy_context().run, work_on_thread, index)
                     for index in first["attempt"]
                 ]
-            return _results_in([first, *(one.result() for one in running)], members)
+            return self._results_in([first, *(one.result() for one in running)], members)
 
     async def aparallel(
         self, name: str, steps: Mapping[str, Callable[[], Awaitable[R]]], /
@@ -178,25 +188,25 @@ class Steps:
             return reply
 
         async with self._calls.acall():
-            self._refuse_open_transaction(name, None)
+            self._refuse_open_transaction(name, members)
             replies = [await off_loop(lambda: self._begin(name, parallel=[*steps]))]
             running = map(work, replies[0]["attempt"])
             for last in await asyncio.gather(*running, return_exceptions=True):
                 if isinstance(last, BaseException):
                     raise last
                 replies.append(last)
-            return _results_in(replies, members)
+            return self._results_in(replies, members)
 
     def push(self, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
         """Like `Delivery.push`."""
         with self._calls.call():
-            self._refuse_open_transaction(name, None)
+            self._refuse_open_transaction(name, [])
             return self._push(name, jobs)
 
     async def apush(self, name: str, jobs: Iterable[NewJob[R]]) -> list[Job[R]]:
         """Like `Delivery.apush`."""
         async with self._calls.acall():
-            self._refuse_open_transaction(name, None)
+            self._refuse_open_transaction(name, [])
             return await off_loop(lambda: self._push(name, jobs))
 
     def _begin(self, name: str, **more: object) -> Message:
@@ -235,12 +245,18 @@ class Steps:
             return None
         return checked_connection(self._connection, for_coroutine=for_coroutine)
 
-    def _refuse_open_transaction(self, name: str, connection: Any) -> None:
+    def _refuse_open_transaction(self, name: str, steps: list[_Step], own: Any = None) -> None:
         refusal = _IN_TRANSACTION.format(name)
         if self._connector.has_open_transaction():
             self._job.kill(refusal)
-        if is_in_transaction(connection) and not self._connector._defers(connection, refusal):
-            self._job.kill(refusal)
+        passed = (as_connection(one) for step in steps for one in step.arguments())
+        for connection in (own, *passed):
+            if is_in_transaction(connection) and not self._connector._defers(connection, refusal):
+                self._job.kill(refusal)
+
+    def _results_in(self, replies: list[Message], members: list[_Step]) -> list[StepResult[Any]]:
+        [results] = (one["results"] for one in replies if "results" in one)
+        return [step.result(self._job, one) for step, one in zip(members, results, strict=True)]
 
     def _attempt(self, index: int, step: _Step, connection: Any) -> Message:
         """Runs a step's function, reports how it has ended, and returns the reply."""
@@ -321,7 +337,7 @@ class Steps:
                 self._job.kill(str(invalid))
         elif isinstance(error, RetryAfter | Snooze):
             outcome = "snooze" if isinstance(error, Snooze) else "retry_after"
-            delay = microseconds(error.delay, "the delay") / 1e3
+            delay = span_from_now(error.delay, "the delay") / 1e3
         elif not isinstance(error, DeadLetter):
             is_retried = isinstance(error, (ConnectError, DatabaseError, self._retry_on))
             outcome = "retry" if is_retried or not step.has_raised else outcome
@@ -331,13 +347,8 @@ class Steps:
         return self._job.call("step_failed", index=index, outcome=outcome, delay=delay, **failure)
 
 
-def _results_in(replies: list[Message], members: list[_Step]) -> list[StepResult[Any]]:
-    [results] = (one["results"] for one in replies if "results" in one)
-    return list(map(_Step.result, members, results))
-
-
 def _job_in_protocol(fields: dict[str, Any]) -> Message:
-    """Converts microseconds and ids. A child's result is kept while its parent needs it."""
+    """Converts span_from_now and ids. A child's result is kept while its parent needs it."""
     job: Message = fields | {"keep_result": fields.get("keep_result") or 0}
     for name in ("delay", "due_at", "expires", "unique_window", "keep_result"):
         job[name] = None if job.get(name) is None else job[name] / 1e3

@@ -73,6 +73,12 @@ def microseconds(duration: Duration, name: str) -> int:
     return round(seconds * 1e6)
 
 
+def span_from_now(duration: Duration, name: str) -> int:
+    """Like `microseconds`, but a negative span means zero. `due - now` is one in a late replay."""
+    seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    return 0 if isinstance(seconds, (int, float)) and seconds < 0 else microseconds(duration, name)
+
+
 def from_datetime(time: datetime, name: str) -> int:
     if not isinstance(time, datetime) or time.utcoffset() is None:
         raise ConfigError(f"{name} must be a datetime with a time zone, not {time!r}")

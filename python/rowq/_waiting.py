@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any, ParamSpec, TypeVar
 
 from ._errors import WaitTimeoutError
-from ._values import Duration, microseconds
+from ._values import Duration, span_from_now
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -48,7 +48,7 @@ def awaitable(method: Callable[P, R]) -> Callable[P, Coroutine[Any, Any, R]]:
 def pauses(timeout: Duration | None, subject: str) -> Iterator[float]:
     """Yields the seconds to sleep between polls. Polling in Python keeps Ctrl-C working."""
     start = time.monotonic()
-    limit = float("inf") if timeout is None else microseconds(timeout, "timeout") / 1e6
+    limit = float("inf") if timeout is None else span_from_now(timeout, "timeout") / 1e6
     while (elapsed := time.monotonic() - start) < limit:
         yield min(max(elapsed / 4, 0.002), 0.2, limit - elapsed)
     raise WaitTimeoutError(f"{subject} has not ended within {limit:g} s")

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import sys
+from decimal import Decimal
 
 from django.contrib.auth.models import User
 from django.core import checks
@@ -34,6 +35,18 @@ async def count_users(context, plus):
 @task
 def fail():
     raise KeyError("gone")
+
+
+@task
+def check_out():
+    def charge() -> Decimal:
+        return Decimal("9.90")
+
+    job = rowq.current_job()
+    amount = job.step("charge", charge)
+    child = job.step("check", lambda: repeat.enqueue(False).id)
+    [waited], first = job.wait_for_jobs([child]), job.wait_for_any("first", jobs=[child])
+    return repr([amount, waited.get(), first.value])
 
 
 @options(max_attempts=3)
@@ -168,6 +181,9 @@ class Behaviour(WithQueue, SimpleTestCase):
         assert self.finished(repeat.enqueue({1: (b"a",)})).return_value == {"1": ["a"]}
         self.assertRaises(TypeError, repeat.enqueue, {1})
 
+    def test_steps_have_types_and_waits_return_values(self):
+        assert self.finished(check_out.enqueue()).return_value == "[Decimal('9.90'), False, False]"
+
     def test_own_retries(self):
         result = self.finished(succeed_at.enqueue(3))
         assert (result.attempts, len(result.errors), self.ends) == (3, 2, [(SUCCESSFUL, None)])
@@ -193,7 +209,7 @@ class Behaviour(WithQueue, SimpleTestCase):
     def test_a_task_of_another_class_of_backend_is_found(self):
         job = get_app().external(foreign.module_path).using(keep_result=True).push()
         self.queue.run(timeout=60)
-        assert job.result(0)["value"] == 1
+        assert job.result(0) == 1
 
 
 class NoMigrations:

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import functools
 import signal
 import sqlite3
 
@@ -79,6 +80,32 @@ def inside_a_transaction(job, session):
         job.using(connection=session).step("debit", write, session, "debit")
 
 
+def passes_its_transaction(job, session):
+    with session.begin():
+        job.step("debit", write, session, "debit")
+
+
+def passes_its_connection_by_name(job, session):
+    job.step("debit", write, entry="debit", connection=session.connection())
+
+
+def passes_it_to_parallel_steps(job, session):
+    session.execute(sqlalchemy.text("SELECT 1"))
+    job.parallel("both", {"debit": functools.partial(write, session, "debit")})
+
+
+def passes_a_scoped_session(job, session):
+    scoped = sqlalchemy.orm.scoped_session(lambda: session)
+    with scoped.begin():
+        job.step("debit", write, scoped, "debit")
+
+
+def passes_the_transaction_of_a_driver(job, _):
+    with contextlib.closing(sqlite3.connect("rowq.db")) as connection:
+        connection.execute("BEGIN")
+        job.step("debit", connection.execute, "INSERT INTO ledger VALUES ('debit')")
+
+
 def commits_by_itself(job, session):
     job.using(connection=session).step("debit", session.commit)
 
@@ -96,6 +123,11 @@ def uses_another_file(job, _):
     ("mistake", "words"),
     [
         (inside_a_transaction, "inside an open transaction"),
+        (passes_its_transaction, "inside an open transaction"),
+        (passes_its_connection_by_name, "inside an open transaction"),
+        (passes_it_to_parallel_steps, "a query opens one too"),
+        (passes_a_scoped_session, "inside an open transaction"),
+        (passes_the_transaction_of_a_driver, "inside an open transaction"),
         (commits_by_itself, "leave the commit to rowq"),
         (rolls_back_by_itself, "has rolled back"),
         (uses_another_file, "the same file"),
@@ -114,6 +146,51 @@ def test_a_step_that_could_not_commit_once_is_refused(app, url, database, mistak
     with pytest.raises(rowq.JobFailedError, match=words):
         job.result(0)
     assert entries(database) == [] and job.show().attempt == 1
+
+
+def test_a_step_may_get_a_session_without_a_transaction_and_the_test_may_have_one(
+    app, url, rowq_queue, database
+):
+    engine = sqlalchemy.create_engine(sqlalchemy_url(url, "pysqlite"))
+
+    class Base(sqlalchemy.orm.DeclarativeBase):
+        in_transaction = True
+
+    def book(session, _engine, _model):
+        write(session, "debit")
+        session.commit()
+
+    @app.task
+    def transfer():
+        rowq.current_job().step("debit", book, session, engine, Base())
+
+    @app.task
+    def report():
+        rowq.current_job().step("count", lambda _: None, session)
+
+    with sqlalchemy.orm.Session(engine) as session:
+        queue = rowq_queue(app)
+        transfer.push()
+        queue.run()
+        with session.begin():
+            report.push()
+            queue.run()
+    assert entries(database) == ["debit"]
+
+
+def test_the_error_about_the_lock_of_sqlite_names_the_supported_form(url, database):
+    app = rowq.App(f"{url}?busy_timeout=200")
+    engine = sqlalchemy.create_engine(sqlalchemy_url(url, "pysqlite"))
+
+    @app.task(keep_result=True, max_attempts=1)
+    def transfer():
+        with sqlalchemy.orm.Session(engine) as session, session.begin():
+            rowq.current_job().step("debit", lambda: write(session, "debit").rowcount)
+
+    job = transfer.push()
+    drain(app)
+    with pytest.raises(rowq.JobFailedError, match=r"locked.*using\(connection="):
+        job.result(0)
 
 
 @on("sqlite", "postgres")

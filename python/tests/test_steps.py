@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import dataclasses
+import enum
 import functools
 import json
 import random
@@ -446,3 +447,74 @@ def test_an_event_outlasts_a_long_sleep(app, rowq_queue):
 
 def test_the_saga_example(url):
     command("python", Path(__file__).parents[1] / "examples/saga.py")
+
+
+def test_a_guard_that_sees_the_work_of_a_step_is_no_success(run, trace):
+    @run
+    def flow():
+        if "charge" in trace:
+            return
+        rowq.current_job().step("charge", trace.do, "charge")
+        rowq.current_job().step("ship", trace.do, "ship", 1)
+
+    dies(flow, "move the guard into a step")
+
+
+def test_a_span_in_the_past_means_zero(app, run, trace):
+    past = timedelta(days=-1)
+    child = app.task(lambda: 1, kind="child")
+
+    def poll():
+        trace.append("poll")
+        if len(trace) == 1:
+            raise rowq.Snooze(past)
+
+    @run
+    def flow():
+        job = rowq.current_job()
+        job.sleep("until due", past)
+        with pytest.raises(rowq.WaitTimeoutError):
+            job.wait_for_event("paid", timeout=-0.5)
+        job.step("poll", poll)
+        child.using(expires=past)  # as in the replay of a push
+        [done] = job.wait_for_jobs(job.push("child", [child.using(delay=past).prepare()]))
+        return done.get()
+
+    assert flow.result(SOON) == 1
+
+
+class Verdict(enum.Enum):
+    FRAUD = "fraud"
+
+
+def judge() -> Verdict:
+    return "suspicious"  # as an earlier release has called it
+
+
+@pytest.mark.parametrize("source", ["step", "parallel", "child", "race"])
+def test_a_stored_value_that_no_longer_decodes_fails_the_attempt(app, run, trace, source):
+    child = app.task(judge, keep_result=True)
+
+    @run
+    def flow():
+        job = rowq.current_job()
+        with contextlib.suppress(Exception):
+            if source == "step":
+                job.step("judge", judge)
+            elif source == "parallel":
+                job.parallel("all", {"judge": judge})
+            elif source == "child":
+                job.wait_for_jobs(job.push("push", [child.prepare()]))
+            else:
+                job.wait_for_any("first", jobs=job.push("push", [child.prepare()]))
+        job.step("pay", trace.do, "pay")
+
+    dies(flow, 'step "judge" does not fit' if source in ("step", "parallel") else "job 2 does not")
+    assert trace == [] and flow.show().attempt == 3
+
+
+def test_a_result_that_no_longer_decodes_is_an_error(app):
+    job = app.task(judge, keep_result=True).push()
+    drain(app)
+    dies(job, "does not fit")
+    assert job.status().value is None and app.job(job.id).result() == "suspicious"

@@ -244,6 +244,22 @@ TEST_P(ScriptSteps, declare_what_a_deploy_has_changed) {
     EXPECT_EQ(ran(), "fax mail");
 }
 
+TEST_P(ScriptSteps, take_a_span_in_the_past_for_zero) {
+    const auto worker = start_job(R"sh(
+        rowq job sleep until-due -5s || exit 1
+        rowq job wait-for-event paid --timeout -5s
+        rowq step status ./do $?)sh");
+    expect_end(0, "75");
+}
+
+TEST_P(ScriptSteps, fail_if_a_guard_sees_their_work) {
+    const auto worker = start_job(R"sh(
+        [ ! -e ran ] || exit 0
+        rowq step charge ./do charge
+        rowq step ship ./do ship 1)sh");
+    expect_end(65, "charge ship", "move the guard into a step");
+}
+
 TEST_P(ScriptSteps, race_and_consume_signals) {
     const auto worker = start_job(R"sh(
         rowq step first ./do $(rowq job wait-for-any verdict --event approved --event rejected)

@@ -20,25 +20,58 @@ protected:
 using Deadlines = Endings;
 ROWQ_CASES(Deadlines, cross_section());
 
-TEST_P(Deadlines, stop_retries_and_snoozes_unless_the_journal_has_an_entry) {
-    const auto ids =
-        publisher->push_many({"fails", "snoozes", "steps"}, {.keep_result = 1h, .expires = 1h}).ids;
+TEST_P(Deadlines, stop_retries_and_snoozes_unless_a_step_has_finished_or_a_wait_has_begun) {
+    const std::vector<std::string> late{"fails", "snoozes", "step fails", "member fails"};
+    const std::vector<std::string> half_done{"step", "member", "wait"};
+    const PushOptions with{.keep_result = 1h, .expires = 1h};
+    const auto late_ids = publisher->push_many(late, with).ids;
+    const auto half_done_ids = publisher->push_many(half_done, with).ids;
     const auto handler = [&](Text job, const Delivery& delivery) {
-        if (job == "steps") Workflow(delivery).step("charge", [] {});
+        const auto attempt = [&] {
+            if (broken && job.ends_with("fails")) throw JobFailure("busy", retry_after(2h));
+        };
+        if (job.starts_with("step")) Workflow(delivery).step("charge", attempt);
+        if (job.starts_with("member")) Workflow(delivery).parallel("all", {{"charge", attempt}});
+        if (job == "wait") Workflow(delivery).wait_for_event("go");
         if (!broken) return ack();
         return job == "snoozes" ? snooze(2h) : retry_after(2h);
     };
     work(handler);
-    ASSERT_TRUE(eventually_reported(Event::Type::settled, 3));
+    ASSERT_TRUE(eventually_reported(Event::Type::settled, 7));
     workers.reset();
     pass_deadlines();
-    admin().retry_now({.ids = {ids[0], ids[2]}});
+    admin().retry_now({.ids = {late_ids[0], late_ids[2], half_done_ids[0], half_done_ids[1]}});
+    client->send_event("go");
     broken = false;
     work(handler);
-    const auto results = results_of(ids);
-    EXPECT_EQ(results[0].state, expired);
-    EXPECT_EQ(results[1].state, expired);
-    EXPECT_EQ(results[2].state, done);
+    for (const auto& one : results_of(late_ids)) EXPECT_EQ(one.state, expired) << to_string(one.id);
+    for (const auto& one : results_of(half_done_ids))
+        EXPECT_EQ(one.state, done) << to_string(one.id);
+}
+
+TEST_P(Deadlines, of_a_worker_outlast_the_retries_of_a_step_but_not_a_redrive) {
+    const auto work_with_deadline = [&](std::chrono::hours limit) {
+        Kinds kinds;
+        const auto send = [&] {
+            if (broken) throw JobFailure("busy", retry_after(1h));
+        };
+        kinds.add("code", [=](Text, const Delivery& job) { Workflow(job).step("send", send); })
+            .expires(limit);
+        work(kinds);
+    };
+    const auto ids =
+        push_numbers(2, {.kind = "code", .due_at = Clock().now() - 2h, .keep_result = 1h});
+    work_with_deadline(3h);
+    ASSERT_TRUE(eventually_reported(Event::Type::settled, 2));
+    broken = false;
+    work_with_deadline(1h); // as if two more hours had passed
+    admin().retry_now({.ids = {ids[0]}});
+    ASSERT_EQ(client->result(ids[0], soon).state, expired);
+    admin().cancel(ids[1]);
+    for (const auto& id : ids) {
+        ASSERT_TRUE(eventually([&] { return admin().redrive({.ids = {id}}) == 1; }));
+        EXPECT_EQ(client->result(id, soon).state, done);
+    }
 }
 
 TEST_P(Deadlines, let_a_running_handler_finish) {

@@ -717,6 +717,153 @@ TEST_P(DurableStepsOnLeases, fail_a_replay_that_ends_before_the_last) {
     EXPECT_EQ(runs, 3);
 }
 
+// A handler whose guard sees the work of its first step, and so makes no call in a replay.
+class GuardedSteps : public DurableSteps {
+protected:
+    // `then` follows the charge, and makes the job run again.
+    void run_guarded(std::function<void(Flow)> then, int max_attempts = 2) {
+        run(
+            [this, then = std::move(then)](Flow flow) {
+                if (is_paid) return;
+                flow.step("charge", [&] { is_paid = true; });
+                then(flow);
+            },
+            max_attempts);
+    }
+    void expect_no_false_success(const Id& id) {
+        ASSERT_TRUE(eventually([&] {
+            const auto shown = admin().show(id);
+            return !shown || shown->job.state == JobState::dead;
+        }));
+        const auto shown = admin().show(id);
+        ASSERT_TRUE(shown) << "the job is done";
+        EXPECT_PRED_FORMAT2(
+            testing::IsSubstring, "move the guard into a step",
+            session().one("SELECT errors FROM jobs WHERE id = " + to_string(id)));
+    }
+    // The job has no result, which would give it a marker of its own.
+    Id push_plain(const PushOptions& with = {}) {
+        is_paid = false;
+        return publisher->push("order", with).id;
+    }
+
+    std::atomic<bool> is_paid = false;
+};
+ROWQ_EVERY_CASE(GuardedSteps);
+
+using GuardedStepsOnLeases = GuardedSteps;
+ROWQ_CASES(GuardedStepsOnLeases, cases_of(ClaimStrategy::lease));
+
+TEST_P(GuardedSteps, fail_after_a_retry_a_sleep_or_a_redrive) {
+    run_guarded([&](Flow flow) { step(flow, "ship", 1); });
+    expect_no_false_success(push_plain({.headers = R"({"tenant": "ada"})"}));
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "ada", session().one("SELECT headers FROM jobs"));
+
+    run_guarded([&](Flow flow) { flow.sleep("rest", 200ms); });
+    expect_no_false_success(push_plain());
+
+    run_guarded([&](Flow) { throw JobFailure("no address", dead_letter()); });
+    const auto id = push_plain();
+    ASSERT_TRUE(becomes(id, JobState::dead));
+    ASSERT_TRUE(eventually([&] { return admin().redrive({.ids = {id}}) == 1; }));
+    expect_no_false_success(id);
+}
+
+TEST_P(GuardedSteps, fail_after_a_release) {
+    run_guarded([&](Flow flow) { flow.halt(); });
+    expect_no_false_success(push_plain());
+}
+
+TEST_P(GuardedStepsOnLeases, fail_after_a_crash_which_leaves_no_mark) {
+    const auto id = push_plain();
+    run_guarded([&](Flow flow) { flow.sleep("rest", 24h); });
+    ASSERT_TRUE(becomes(id, JobState::waiting));
+    session().run("UPDATE jobs SET headers = '{}', attempt = 2, retry_after = created_at");
+    expect_no_false_success(id);
+}
+
+TEST_P(GuardedStepsOnLeases, leave_the_handler_of_dead_letters_alone_until_the_job_returns) {
+    const auto handler = [&](Text, const Delivery& delivery) {
+        if (is_paid) return;
+        Workflow(delivery).step("charge", [&] { is_paid = true; });
+        throw JobFailure("no address", dead_letter());
+    };
+    const auto id = push_plain();
+    workers.emplace(database().url(), options());
+    workers->subscribe(table, "q", handler).poll_interval(often).dead_letter("dead");
+    workers->start();
+    ASSERT_TRUE(eventually([&] { return rows("jobs WHERE queue = 'dead'") == 1; }));
+    session().run("UPDATE jobs SET queue = 'q'");
+    ASSERT_TRUE(eventually([&] {
+        return session().one("SELECT errors FROM jobs").find("the guard") != std::string::npos;
+    }));
+
+    workers.emplace(database().url(), options());
+    session().run("UPDATE jobs SET queue = 'dead', retry_after = created_at");
+    workers->subscribe(table, "dead", [](Text) {}).poll_interval(often).max_attempts(100);
+    workers->start();
+    EXPECT_TRUE(eventually([&] { return !admin().show(id); })) << recorder->troubles();
+}
+
+using GuardedStepsOnPostgres = GuardedSteps;
+ROWQ_CASES(GuardedStepsOnPostgres, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(GuardedStepsOnPostgres, do_not_start_if_their_worker_could_not_mark_the_row) {
+    const auto role = session().one("SELECT current_database()") + "_worker";
+    const auto columns =
+        session().one("SELECT string_agg(column_name, ', ') FROM information_schema.columns "
+                      "WHERE table_name = 'jobs' AND column_name <> 'headers'");
+    session().run(fmt::format(
+        "CREATE ROLE {0}; GRANT ALL ON ALL TABLES IN SCHEMA public TO {0}; "
+        "REVOKE UPDATE ON jobs FROM {0}; GRANT UPDATE ({1}) ON jobs TO {0}",
+        role, columns));
+    const auto url = database().url();
+    const auto* separator = url.find('?') == std::string::npos ? "?" : "&";
+    workers.emplace(url + separator + "options=-c%20role%3D" + role, options());
+    const auto handler = [&](Text, const Delivery& job) { step(Workflow(job), "charge"); };
+    workers->subscribe(table, "q", handler).poll_interval(often).max_attempts(1);
+    workers->start();
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "grant UPDATE on the column", value_of(push("x")));
+    EXPECT_EQ(trace(), "");
+    workers.reset();
+    session().run(fmt::format("DROP OWNED BY {0}; DROP ROLE {0}", role));
+}
+
+TEST_P(GuardedStepsOnLeases, leave_a_batch_handler_alone) {
+    const auto id = push_plain();
+    run_guarded([&](Flow flow) { flow.sleep("rest", 24h); });
+    ASSERT_TRUE(becomes(id, JobState::waiting));
+    workers.emplace(database().url(), options());
+    session().run("UPDATE jobs SET attempt = 2, retry_after = created_at");
+    workers->subscribe(table, "q", [](std::span<const std::string>) {}).poll_interval(often);
+    workers->start();
+    EXPECT_TRUE(eventually([&] { return !admin().show(id); })) << recorder->troubles();
+}
+
+TEST_P(DurableStepsOnLeases, fail_their_attempt_if_a_stored_value_no_longer_decodes) {
+    const auto id = push("x");
+    run([&](Flow flow) {
+        if (++runs == 1) {
+            flow.step("verdict", [] { return "fraud"; });
+            throw Declined();
+        }
+        try {
+            flow.step("verdict", [] { return 0; });
+        } catch (...) {
+            note("swallowed");
+        }
+    });
+    EXPECT_EQ(fate(id), dead);
+    EXPECT_PRED_FORMAT2(
+        testing::IsSubstring, R"(value of step "verdict" cannot be decoded)", value_of(id));
+
+    run([&](Flow flow) { flow.parallel("both", {member("a")}).front().get<int>(); });
+    EXPECT_PRED_FORMAT2(
+        testing::IsSubstring, R"(value of step "both/a" cannot be decoded)", value_of(push("y")));
+}
+
 TEST_P(DurableStepsOnLeases, that_break_a_rule_fail_in_a_test_broker) {
     rowq::TestDatabase own(database().url());
     TestBroker testing(own, options());

@@ -68,6 +68,11 @@ class Protocol(ResidentTest):
         self.work()
         self.assertIn(b'"priority" must be a whole number', self.result(job))
 
+    def test_a_span_in_the_past_means_zero(self):
+        job = self.push("a", "outcome['result'] = call('sleep', name='until due', duration=-5)['type']")
+        self.work()
+        self.assertEqual(self.result(job), b"reply")
+
     def test_a_push_has_its_options(self):
         code = """
 one = dict(payload_base64='/wA=', queue='q', kind='k', priority=3, unique_key='u', delay='1h', partition_key='p')

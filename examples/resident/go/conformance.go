@@ -72,9 +72,8 @@ func calls(_ context.Context, job *rowq.Job) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	names := []string{"a", "b"}
-	both, err := job.Parallel("both", names, rowq.Members{"backoff": 10}, func(index int) (any, error) {
-		note(names[index])
+	both, err := job.Parallel("both", []string{"42", "7"}, rowq.Members{"backoff": 10}, func(index int) (any, error) {
+		note([]string{"a", "b"}[index])
 		if index == 1 && os.Mkdir("tried", 0o755) == nil {
 			return nil, errors.New("once")
 		}

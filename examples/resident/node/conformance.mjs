@@ -50,9 +50,9 @@ await work({
     },
     async calls(job) {
         const [parent] = await job.parents();
-        const [a, b] = await job.parallel("both", {
-            a: () => (note("a"), 1),
-            b() {
+        const { 42: a, 7: b } = await job.parallel("both", {
+            42: () => (note("a"), 1),
+            7() {
                 note("b");
                 if (!fs.existsSync("tried")) throw (fs.mkdirSync("tried"), new Error("once"));
                 return 2;

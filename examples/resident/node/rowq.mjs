@@ -5,7 +5,7 @@
 import net from "node:net";
 import { inspect } from "node:util";
 
-/** @typedef {number | string} Duration Milliseconds, or text such as "5m". */
+/** @typedef {number | string} Duration Milliseconds, or text such as "5m". A negative one means zero. */
 /** @typedef {string | Uint8Array} Bytes */
 /** @typedef {{key?: string, max_attempts?: number, backoff?: Duration, max_backoff?: Duration}} StepOptions */
 /** @typedef {{id: string, state: string, value?: Buffer, error: string}} JobResult */
@@ -27,7 +27,7 @@ export class Outcome extends Error {
     constructor(outcome, { delay, message = outcome } = {}) {
         super(message);
         const needsDelay = outcome === "retry_after" || outcome === "snooze";
-        const isValid = typeof delay === "number" ? delay >= 0 && delay < 3e12 : /^\d+(\.\d+)?(ms|[smhd])$/.test(delay ?? "");
+        const isValid = typeof delay === "number" ? Math.abs(delay) < 3e12 : /^-?\d+(\.\d+)?(ms|[smhd])$/.test(delay ?? "");
         if (needsDelay && !isValid) throw new TypeError(`${outcome} needs a delay, such as 500 or "5m"`);
         this.outcome = outcome;
         this.delay = delay;
@@ -104,13 +104,15 @@ export class Job {
     }
 
     /**
-     * Runs steps at once, and returns the value or the failure of each, in their order.
+     * Runs steps at once, and returns the value or the failure of each under its name.
      * @template T @param {string} name @param {Record<string, () => T | Promise<T>>} steps
-     * @param {StepOptions & {concurrency?: number}} [options] @returns {Promise<(T | StepFailed)[]>}
+     * @param {StepOptions & {concurrency?: number}} [options] @returns {Promise<Record<string, T | StepFailed>>}
      */
-    parallel(name, steps, options = {}) {
-        const call = { concurrency: 8, ...options, name, parallel: Object.keys(steps) };
-        return this.#inSequence(() => this.#attempt(call, Object.values(steps)));
+    async parallel(name, steps, options = {}) {
+        const names = Object.keys(steps);
+        const call = { concurrency: 8, ...options, name, parallel: names };
+        const results = await this.#inSequence(() => this.#attempt(call, Object.values(steps)));
+        return Object.fromEntries(names.map((one, index) => [one, results[index]]));
     }
 
     /** @param {string} name @param {Duration} duration */

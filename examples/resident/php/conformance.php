@@ -59,11 +59,11 @@ Rowq\work([
     'calls' => function (Job $job) {
         [$parent] = $job->parents();
         [$a, $b] = $job->parallel('both', [
-            'a' => function () {
+            42 => function () {
                 note('a');
                 return 1;
             },
-            'b' => function () {
+            7 => function () {
                 note('b');
                 return @mkdir('tried') ? throw new Exception('once') : 2;
             },

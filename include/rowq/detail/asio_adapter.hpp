@@ -346,8 +346,7 @@ net::awaitable<Value> await_step(
     co_await net::this_coro::throw_if_cancelled(throws_if_cancelled);
 #endif
     if (halted) std::rethrow_exception(halted);
-    if (result.failure) throw StepFailed(*result.failure);
-    co_return workflow::decoded_step_value<Value>(result.value);
+    co_return flow.value_of<Value>(result);
 }
 
 // `Argument` is the type of a forwarding reference.

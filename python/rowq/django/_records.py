@@ -1,7 +1,7 @@
 """What is stored about a call of a Django task, and how it becomes a `TaskResult`.
 
 A payload has `args`, `kwargs`, `priority`, `run_after` and `enqueued_at`. An ack deletes the job's
-row, so the result repeats these, and adds the `value` and the times. Either is called a record.
+row, so the result repeats these, and adds the value and the times. Either is called a record.
 """
 
 import contextlib
@@ -15,25 +15,34 @@ from django.utils import timezone
 
 import rowq
 
+from .._jobs import WRAPPED_VALUE
 from ._compat import HAS_METADATA, SUCCESSFUL, Status, base, normalize_json
 
 Record = dict[str, Any]
 FinalRecord = NewType("FinalRecord", Record)
+RecordMember = NewType("RecordMember", object)
 
 _MAX_RESULT_BYTES = 2**20
 _MAX_ATTEMPTS = 10_000  # bounds a list whose length comes from the table
 
 
 class RecordCodec(rowq.Codec):
-    """Follows Django's rules and ignores the task's annotations, as its own backends do."""
+    """Follows Django's rules for a record, and so ignores the annotations of Django's task.
+
+    The values of the task's steps are converted as in any other task.
+    """
 
     def encode(self, value: Any, annotation: Any) -> Any:
+        if annotation not in (RecordMember, FinalRecord):
+            return super().encode(value, annotation)
         text = json.dumps(value, ensure_ascii=False)  # turns the key 1 into "1", as JSONField does
         if annotation is FinalRecord and len(text.encode()) > _MAX_RESULT_BYTES:
             return json.loads(text) | {"args": [], "kwargs": {}}  # the value matters more
         return json.loads(text)
 
     def decode(self, data: Any, annotation: Any) -> Any:
+        if annotation not in (RecordMember, FinalRecord):
+            return super().decode(data, annotation)
         return data
 
 
@@ -60,7 +69,7 @@ def read_committed(job: rowq.Job[Any]) -> tuple[Record, Any] | None:
     row = job.show()  # first, because the ack replaces the row with the result
     if row is None or row.state == "done":
         with contextlib.suppress(rowq.NotFoundError, rowq.ConfigError):
-            if isinstance(record := job.status().value, dict):
+            if isinstance(record := job._stored_result(), dict):
                 return record, SUCCESSFUL
         return None
     status = Status.RUNNING if row.state == "running" else Status.READY
@@ -128,7 +137,7 @@ def task_result(task: Any, id: object, record: Record, status: Any) -> Any:
         worker_ids=([""] * attempts + workers)[len(workers) :],  # Django counts attempts by it
         **({"metadata": record.get("metadata", {})} if HAS_METADATA else {}),
     )
-    object.__setattr__(result, "_return_value", record.get("value"))
+    object.__setattr__(result, "_return_value", record.get(WRAPPED_VALUE))
     return result
 
 

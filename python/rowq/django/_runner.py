@@ -9,8 +9,9 @@ from asgiref.sync import sync_to_async
 
 import rowq
 
+from .._jobs import WRAPPED_VALUE
 from ._compat import HAS_METADATA, SUCCESSFUL, Status, base, normalize_json, signals, task_backends
-from ._records import FinalRecord, Record, now, read_committed, read_time, task_result
+from ._records import FinalRecord, Record, RecordMember, now, read_committed, read_time, task_result
 
 
 @dataclass
@@ -19,11 +20,11 @@ class Runner:
     alias: str  # of the backend
     task: Any  # as it was declared, perhaps for another backend
 
-    def run(self, **record: Any) -> FinalRecord:
+    def run(self, **record: RecordMember) -> FinalRecord:
         started = self._start(record)
         return _ended(record, started, self._call(started))
 
-    async def arun(self, **record: Any) -> FinalRecord:
+    async def arun(self, **record: RecordMember) -> FinalRecord:
         started = await sync_to_async(self._start)(record)
         return _ended(record, started, await self._call(started))
 
@@ -83,4 +84,4 @@ class Runner:
 def _ended(record: Record, started: Any, value: object) -> FinalRecord:
     if HAS_METADATA:
         record["metadata"] = normalize_json(started.metadata)
-    return FinalRecord(record | {"value": normalize_json(value), "finished_at": now()})
+    return FinalRecord(record | {WRAPPED_VALUE: normalize_json(value), "finished_at": now()})

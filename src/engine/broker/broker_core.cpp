@@ -211,7 +211,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     if (!config.death_hooks.empty()) declarations_.declare(config.table, config.death_hooks);
     config.attach = component_->attach_to(config);
     config.effects = component_->effects_for(config.table);
-    config.read_renewed_attempts = component_->renewed_attempts_in(config.table);
+    config.recall_attempts = component_->recall_for(config);
     TableSpec claimed = config.table;
     claimed.set_attempt_limits(config.policies.attempt_limits());
     claimed.claim_kinds(config.policies.claimed_kinds());

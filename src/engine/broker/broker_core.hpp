@@ -43,8 +43,8 @@ public:
     [[nodiscard]] virtual consume::Attach attach_to(const consume::SubscriptionConfig& config) = 0;
     [[nodiscard]] virtual control::TransitionEffects effects_for(const TableSpec& table) = 0;
     virtual void record_in(const TableSpec& table, std::shared_ptr<history::Recorder> recorder) = 0;
-    [[nodiscard]] virtual consume::ReadRenewedAttempts renewed_attempts_in(
-        const TableSpec& table) = 0;
+    [[nodiscard]] virtual consume::RecallAttempts recall_for(
+        const consume::SubscriptionConfig& config) = 0;
     // Stores what other processes must know about the subscriptions, apart from their declarations.
     virtual void store_death_rules() = 0;
     virtual void replay_after_steps(bool enabled) = 0; // see TestBroker; thread safe

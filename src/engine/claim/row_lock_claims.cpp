@@ -222,7 +222,7 @@ void RowLockClaims::settle_now(FinishedJob& finished) {
     const Settlement& settlement = finished.settlement;
     auto session = static_cast<SessionClaim&>(held).take_session(queue_, settlement.kind);
     const auto calls = settlement_calls(queue_, held.content, settlement);
-    if (calls.empty()) return session->rollback();
+    if (calls.empty() && settlement.effects.empty()) return session->rollback();
     const bool commits_writes = held.wrote() && settlement.kind == Outcome::Type::ack;
     LockWaitWarning warning(callbacks_, held.content.id, event_name(settlement.kind));
     history::Writes record(settlement.record);

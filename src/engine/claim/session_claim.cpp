@@ -107,7 +107,9 @@ WatchedSession SessionClaim::take_session(const Queue& queue) {
 
 bool SessionClaims::settled(FinishedJob finished) {
     const auto failure = failure_of([&] {
-        if (finished.settlement.unstarted && finished.settlement.kind == Outcome::Type::retry)
+        const auto& settlement = finished.settlement;
+        if (settlement.unstarted && settlement.kind == Outcome::Type::retry &&
+            settlement.effects.empty())
             release(*finished.held, true);
         else
             settle_now(finished);

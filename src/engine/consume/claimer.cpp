@@ -105,7 +105,7 @@ Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed,
     for (std::size_t i = 0; config_.options->inbox && i < result.jobs.size(); ++i) {
         Job& job = as_job(result.jobs[i]);
         if (claim::failure_of([&] { static_cast<void>(supervisor_.is_named_now(job)); })) break;
-        if (claim::failure_of([&] { config_.check_renewed_attempts(job, job.attempt()); })) break;
+        if (claim::failure_of([&] { config_.recall_earlier_attempts(job, job.attempt()); })) break;
         if (auto* attachment = job.attachment())
             static_cast<void>(claim::failure_of([&] { attachment->prepare(); }));
     }

@@ -1,6 +1,7 @@
 #include "engine/consume/job.hpp"
 
 #include "engine/consume/completer.hpp"
+#include "foundation/base/json_object.hpp"
 #include "model/lifecycle/failed_step.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -26,13 +27,24 @@ struct HashColumnValue {
     }
 };
 
+// Leaves out the marker, which a settlement may add, and the order, which the database may change then.
+std::size_t hash_of_headers(const std::string& headers) {
+    const HashColumnValue hash;
+    std::size_t sum = 0;
+    if (headers.size() <= std::string_view("{}").size()) return sum;
+    for (const auto& one : split_json_object(headers).value_or(JsonMembers())) {
+        if (one.name != lifecycle::Marker::header) sum += hash(one.name) * 31 + hash(one.json);
+    }
+    return sum;
+}
+
 std::size_t fingerprint_of(const Content& content) {
     const HashColumnValue hash;
     std::size_t result =
         content.row_json_hash ? *content.row_json_hash : std::visit(hash, content.payload);
     const auto mix = [&](std::size_t part) { result = result * 1'000'003 + part; };
     mix(hash(content.incarnation));
-    mix(hash(content.headers));
+    mix(hash_of_headers(content.headers));
     mix(hash(content.queue));
     mix(hash(content.kind));
     mix(hash(content.partition_key));

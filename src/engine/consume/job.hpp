@@ -90,8 +90,10 @@ public:
 // meant for it. If a handler asks for one later, the result is not null.
 using Attach = std::function<std::shared_ptr<Attachment>(Content& job, bool is_asked_for)>;
 
-// Reads Job::renewed_attempts() from the database. Throws Error.
-using ReadRenewedAttempts = std::function<int(const Id& job, int attempt)>;
+// Reads what the earlier attempts of a job have stored. Sets Job::renewed_attempts(), and may give the
+// job an attachment. Throws Error.
+class Job;
+using RecallAttempts = std::function<void(Job& job, int attempt)>;
 
 // Implements rowq::Delivery. The application may keep a delivery after the broker is gone, so the
 // Completer is reached through a weak pointer. Thread safe, except where noted.

@@ -144,7 +144,7 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     };
     const int attempt = std::max(job.attempt(), history.min_attempt);
     try {
-        config_.check_renewed_attempts(job, attempt);
+        config_.recall_earlier_attempts(job, attempt);
     } catch (const Error& error) {
         return after_attachment_error(job, error);
     }

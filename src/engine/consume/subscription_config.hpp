@@ -24,17 +24,16 @@ struct SubscriptionConfig {
     control::DeathHooks death_hooks = {};             // set by start()
     Attach attach = {};                               // set by start()
     control::TransitionEffects effects = {};          // set by start()
-    ReadRenewedAttempts read_renewed_attempts = {};   // set by start()
+    RecallAttempts recall_attempts = {};              // set by start()
     JobPolicies policies = {};                        // set by start()
     std::optional<Id> only_job = {};                  // see Broker::run_job()
     std::shared_ptr<history::Recorder> recorder = {}; // set by start()
 
-    // A job with steps learns of its renewed attempts when it reads them. On what looks like its last attempt,
-    // any job needs to know before it runs. Throws Error.
-    void check_renewed_attempts(Job& job, int attempt) const {
-        if (attempt > 1 && policies.of(job.content).is_last(attempt) && !job.renewed_attempts() &&
-            read_renewed_attempts)
-            job.renew_attempts(read_renewed_attempts(job.id(), attempt));
+    // Call before a run. An earlier attempt may have crashed, and so have left no mark of its steps in
+    // the job's row. Throws Error.
+    void recall_earlier_attempts(Job& job, int attempt) const {
+        if ((attempt > 1 || job.lease_expired()) && !job.renewed_attempts() && recall_attempts)
+            recall_attempts(job, attempt);
     }
 
     // How messages refer to the subscription.

@@ -24,7 +24,7 @@ struct StoredJob {
     std::string error = {};
     std::string ordered_key = {}; // the partition key, if the table is ordered by it
     std::string kind = {};
-    std::string headers = {}; // read only if they have a marker
+    std::string headers = {}; // most statements read them only if they have a marker
 };
 
 // Decodes a result of sql::select_stored_jobs().

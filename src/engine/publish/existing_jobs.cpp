@@ -179,7 +179,8 @@ void ExistingJobs::find_progress(db::Transaction& in, Jobs& jobs) const {
     for (std::size_t i = 0; i < asked.size(); ++i) {
         const bool has_steps = table_.reads_steps && results[i].rows() > 0;
         asked[i]->may_skip_work |= has_steps || !table_.reads_steps || crashed.contains(ids[i]);
-        asked[i]->ending = !has_steps && is_overdue(*asked[i]);
+        const bool has_no_deadline = has_steps && as_integer(results[i].at(0, 0)) == 1;
+        asked[i]->ending = !has_no_deadline && is_overdue(*asked[i]);
     }
 }
 

@@ -11,6 +11,7 @@ OpenGate::OpenGate(Run& run, const CallName& call) : gate_(run.gate) {
     // Without steps, these two waits need nothing from an earlier run.
     if (call.type != CallName::Type::jobs && call.type != CallName::Type::job_group)
         run.store.require_steps();
+    run.store.require_right_to_mark();
     gate_.enter(call);
 }
 

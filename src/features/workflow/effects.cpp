@@ -91,6 +91,8 @@ void add_event_effects(
         recheck_job(store, key, effects);
     if (wanted.lifts_deadline && job.marker.expires_at)
         effects.push_back(store.lift_deadline(key, job.incarnation));
+    if (event == lifecycle::Event::redrive && job.marker.has_journal)
+        effects.push_back(store.forget_first_due(key, job.incarnation));
 }
 
 control::TransitionEffects transition_effects(std::shared_ptr<Store> store) {
@@ -100,7 +102,7 @@ control::TransitionEffects transition_effects(std::shared_ptr<Store> store) {
                const control::InspectSchema& inspect) {
         Effects effects;
         for (const auto& job : jobs) {
-            if (!job.marker.keep_result && !job.marker.expires_at && !job.has_wait_mark) continue;
+            if (job.marker.is_empty() && !job.has_wait_mark) continue;
             if (!can_open(*store, inspect)) break;
             add_event_effects(*store, event, job, effects);
         }

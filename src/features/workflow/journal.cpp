@@ -158,8 +158,12 @@ bool Journal::removed(const std::string& name, const std::string& key) {
 }
 
 void Journal::check_complete() const {
-    if (!ahead_.empty())
-        reject_departure("it ends before " + ahead_.front().record.call.described());
+    if (ahead_.empty()) return;
+    throw JobFailure(fmt::format(
+        "the replay departs from the job's journal, because it ends before {}. Either a guard such "
+        "as \"if the order is paid, return\" has seen the work of a step: move the guard into a "
+        "step. Or a deploy has removed steps: declare that with removed()",
+        ahead_.front().record.call.described()));
 }
 
 std::vector<Record> Journal::reopened_failures() const {

@@ -76,7 +76,8 @@ std::set<std::string> Reader::with_lifted_deadline(const StoredJobs& jobs) {
     std::set<std::string> found;
     for (const auto& step : stored(owners, false)) {
         const auto job = jobs.find(owner::subject(step.owner));
-        if (job != jobs.end() && RecordKey::lifts_deadline(step.name, job->second.incarnation))
+        const auto record = Record::decode(step);
+        if (job != jobs.end() && record && record->lifts_deadline(job->second.incarnation))
             found.insert(job->first);
     }
     return found;

@@ -36,12 +36,6 @@ bool RecordKey::may_belong_to(std::string_view text, std::string_view incarnatio
            (key->incarnation == incarnation || key->incarnation.empty() || incarnation.empty());
 }
 
-bool RecordKey::lifts_deadline(std::string_view text, std::string_view incarnation) {
-    const auto key = parse(text);
-    return key && (key->type == Type::entry || key->type == Type::no_deadline) &&
-           may_belong_to(text, incarnation);
-}
-
 std::string CallName::label() const {
     return key.empty() ? name : fmt::format("{}[{}]", name, key);
 }
@@ -56,6 +50,12 @@ std::string CallName::described() const {
     if (type == Type::jobs) what = "the wait for the jobs";
     if (type == Type::job_group) what = "the wait for the job group";
     return fmt::format("{} \"{}\"", what, printable(label()));
+}
+
+bool Record::lifts_deadline(std::string_view incarnation) const {
+    if (!RecordKey::may_belong_to(key.text(), incarnation)) return false;
+    if (key.type != RecordKey::Type::entry) return key.type == RecordKey::Type::no_deadline;
+    return call.is_wait() || (is_step() && state == State::done);
 }
 
 std::string Record::label() const {

@@ -14,6 +14,7 @@ struct RecordKey {
         entry = 'j',       // of the journal, or a member of one
         signal = 'm',      // one that is unread; see signals.hpp
         parents = 'f',     // its value has the parents that had failed when the job first asked
+        dead_letter = 'd', // its value is the queue to which the job has moved at its death
         no_deadline = 'b', // the job's deadline was cleared, as by a redrive
         first_due =
             'u', // `until` is when the first attempt was due; a worker's `expires` counts from it
@@ -30,8 +31,6 @@ struct RecordKey {
     [[nodiscard]] static std::optional<RecordKey> parse(std::string_view text);
     // A description without created_at cannot tell incarnations apart, so an empty one matches any.
     [[nodiscard]] static bool may_belong_to(std::string_view text, std::string_view incarnation);
-    // A job with steps may be half done, and abandoning it could do more harm than finishing it late.
-    [[nodiscard]] static bool lifts_deadline(std::string_view text, std::string_view incarnation);
 };
 
 // What a handler asks for. A replay compares all of it, and nothing else.
@@ -85,6 +84,9 @@ struct Record {
         return key.type == RecordKey::Type::entry &&
                (call.type == CallName::Type::step || !key.name.empty());
     }
+    // A job that has finished a step or begun a wait is half done, and abandoning it could do more
+    // harm than finishing it late.
+    [[nodiscard]] bool lifts_deadline(std::string_view incarnation) const;
     [[nodiscard]] std::string label() const; // see StepInfo::name
 
     // Leaves out the owner and the times; see Store::promise_of().

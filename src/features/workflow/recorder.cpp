@@ -1,7 +1,5 @@
 #include "features/workflow/recorder.hpp"
 
-#include "engine/control/shared_state.hpp"
-#include "features/workflow/reader.hpp"
 #include "foundation/base/backoff.hpp"
 #include "storage/sql/workflow/jobs.hpp"
 #include "storage/sql/workflow/promises.hpp"
@@ -30,8 +28,9 @@ RecordKey progress_key(const std::string& incarnation) {
 }
 
 // A redrive counts from 1 again, so progress in a later attempt than the present one is out of date.
-int renewed_attempts(const std::optional<std::string>& progress, int attempt) {
-    const int latest = parse_number<int>(progress.value_or("")).value_or(1);
+int attempts_before(const std::optional<Record>& progress, int attempt) {
+    if (!progress) return 0;
+    const int latest = parse_number<int>(progress->value.value_or("")).value_or(1);
     return latest >= 1 && latest <= attempt ? latest - 1 : 0;
 }
 
@@ -42,23 +41,18 @@ bool is_progress(const Record& record) {
             (record.call.is_wait() && record.call.type != CallName::Type::sleep));
 }
 
-} // namespace
-
-int read_renewed_attempts(Store& store, const Id& job, int attempt) try {
-    const auto key = store.key_of(job);
-    const auto& sql = store.statements();
-    for (const auto& row :
-         WorkflowSql::read_promises(store.read_briefly(sql::select_promises_ending_in(
-             sql, owner::of(owner::steps, key), progress_key("").text())))) {
-        const auto own = Reader(store).jobs({key});
-        if (!own.empty() && row.name == progress_key(own.begin()->second.incarnation).text())
-            return renewed_attempts(row.value, attempt);
-    }
-    return 0;
-} catch (const Error& error) {
-    if (!control::is_unavailable(error) && error.code() != ErrorCode::invalid_config) throw;
-    return 0; // the table cannot have steps
+// A handler that has written in an open transaction holds SQLite's only write lock.
+Error with_hint_at_own_lock(const Error& error) {
+    return {
+        error.code(),
+        error.text() +
+            "; if the handler has a transaction open around its step, end that first, and let the "
+            "step commit by itself: job.using(connection=connection).step(...) in Python, or "
+            "flow.step(name, connection, ...) in C++",
+        error.details()};
 }
+
+} // namespace
 
 void Recorder::watch(const std::shared_ptr<consume::Job>& job) {
     std::call_once(is_watching_, [&] {
@@ -86,7 +80,7 @@ void Recorder::load() {
     const Names owners{owner::of(owner::steps, store_.key_of(id_))};
     const Effects reads{
         store_.bound(sql::select_promises(sql, owners, true)),
-        store_.bound(sql::select_jobs(sql, {&id_, 1}))};
+        store_.bound(sql::select_job_and_headers(sql, id_))};
     const auto results =
         store_.database()->read(claim::effect_calls(reads), {.use = db::Use::application});
     const auto rows = store_.read_jobs(results[1]);
@@ -101,38 +95,51 @@ void Recorder::load() {
         store_.write(removals);
     }
     incarnation_ = rows.begin()->second.incarnation;
+    mark_ = store_.mark_journal(rows.begin()->second);
     constexpr std::int64_t max_version = INT64_MAX - INT32_MAX; // rows are untrusted
     std::vector<Record> records;
     for (auto& row : found) {
-        was_deadline_lifted_ |= RecordKey::lifts_deadline(row.name, incarnation_);
         auto record = Record::decode(std::move(row));
+        was_deadline_lifted_ |= record && record->lifts_deadline(incarnation_);
         if (!record || record->key.incarnation != incarnation_) continue;
         last_version_ = std::max(last_version_, std::min(record->version, max_version));
         if (record->key.type == RecordKey::Type::progress) progress_ = record;
         if (record->key.type == RecordKey::Type::parents) parents_ = record;
+        if (record->key.type == RecordKey::Type::dead_letter) dead_letter_ = record;
         if (record->key.type == RecordKey::Type::first_due) first_due_ = record;
         records.push_back(std::move(*record));
     }
     journal_.emplace(incarnation_, std::move(records));
+    has_journal_ = !journal_->is_empty();
     is_loaded_ = true;
 }
 
-const std::string& Recorder::incarnation() {
-    if (is_loaded_) return incarnation_;
+void Recorder::read_records() {
+    if (is_loaded_) return;
     const std::lock_guard lock(mutex_);
     static_cast<void>(journal());
+}
+
+const std::string& Recorder::incarnation() {
+    read_records();
     return incarnation_;
 }
 
 bool Recorder::was_deadline_lifted() {
-    static_cast<void>(incarnation());
+    read_records();
     return was_deadline_lifted_;
+}
+
+int Recorder::renewed_attempts(int attempt) {
+    read_records();
+    const std::lock_guard lock(mutex_);
+    return attempts_before(progress_, attempt);
 }
 
 Timestamp Recorder::first_due_time(Timestamp due_at, int attempt) {
     const std::lock_guard lock(mutex_);
-    static_cast<void>(journal());
-    if (first_due_ && attempt > 1) return first_due_->until.value_or(due_at);
+    const bool is_retry = !journal().is_empty() || attempt > 1; // that of a step uses no attempt
+    if (first_due_ && is_retry) return first_due_->until.value_or(due_at);
     // A redrive counts the attempts from 1 again, so such a record is out of date.
     if (first_due_) store_.write({store_.remove_record(key_, *first_due_)});
     first_due_ = {
@@ -143,19 +150,20 @@ Timestamp Recorder::first_due_time(Timestamp due_at, int attempt) {
 }
 
 void Recorder::apply_earlier_progress() {
-    const int renewed = progress_ ? renewed_attempts(progress_->value, attempt_) : 0;
+    const int renewed = attempts_before(progress_, attempt_);
     if (progress_ && renewed == 0) {
         store_.write({store_.remove_record(key_, *progress_)});
         progress_.reset();
     }
     if (const auto job = job_.lock()) job->renew_attempts(renewed);
     has_progressed_ = renewed == attempt_ - 1;
-    knows_progress_ = true;
 }
 
 Journal& Recorder::journal_for_call() {
     auto& loaded = journal();
-    if (!knows_progress_) apply_earlier_progress();
+    if (!has_made_call_) apply_earlier_progress();
+    has_made_call_ = true;
+    has_journal_ = true;
     return loaded;
 }
 
@@ -179,10 +187,11 @@ bool Recorder::removed(const std::string& name, const std::string& key) {
     return journal_for_call().removed(name, key);
 }
 
-void Recorder::check_complete() {
+void Recorder::check_complete(const std::string& queue) {
     if (!is_loaded_) return;
     const std::lock_guard lock(mutex_);
-    journal().check_complete();
+    const bool is_dead_letter = dead_letter_ && dead_letter_->value == queue;
+    if (has_made_call_ || !is_dead_letter) journal().check_complete();
 }
 
 void Recorder::check_stop() {
@@ -253,6 +262,9 @@ Record Recorder::store(Record record) {
     for (int tries = 1;; ++tries) try {
             return try_to_store(record, changes);
         } catch (const Error& error) {
+            if (store_.database()->kind() == db::Kind::sqlite &&
+                error.cause() == ErrorCause::lock_not_available)
+                throw with_hint_at_own_lock(error);
             const bool is_unreachable = error.code() == ErrorCode::connect ||
                                         error.connection_lost() ||
                                         error.cause() == ErrorCause::read_only;
@@ -323,20 +335,34 @@ std::string Recorder::failed_parents(std::string now_failed) {
     return parents_.emplace(std::move(first)).value.value_or("");
 }
 
-// A job can be released or cancelled at a shutdown, while a call still holds the mutex. Those events need no change.
-void Recorder::add_effects(lifecycle::Event event, Effects& effects) {
+// A job can be released or cancelled at a shutdown, while a call still holds the mutex. So only a death takes it.
+void Recorder::add_effects(
+    lifecycle::Event event, const std::string& dead_letter_queue, Effects& effects) {
     using enum lifecycle::Event;
     if (!is_loaded_) return;
-    if (store_.described().keeps_done_jobs() && (event == ack || event == drop)) {
+    const bool is_done = event == ack || event == drop;
+    if (is_done && store_.described().keeps_done_jobs()) {
         auto end = store_.promise_of(key_, {.version = store_.next_serial()});
         end.name = end_of_steps;
         effects.push_back(Store::insert(store_.statements().add_promises, end));
     }
-    if (event == retry_later && first_due_ && first_due_->stored_as == 0)
+    if (!is_done && has_journal_ && mark_) effects.push_back(*mark_);
+    if (first_due_ && event == retry_later && first_due_->stored_as == 0)
         effects.push_back(store_.store_record(key_, *first_due_).front());
-    if (event != die) return;
+    if (first_due_ && (event == expire || event == die))
+        effects.push_back(store_.forget_first_due(key_, incarnation_));
+    if (event == die) add_effects_of_death(dead_letter_queue, effects);
+}
+
+void Recorder::add_effects_of_death(const std::string& dead_letter_queue, Effects& effects) {
     const std::lock_guard lock(mutex_);
-    for (auto& record : journal().reopened_failures()) {
+    auto records = journal().reopened_failures();
+    if (!dead_letter_queue.empty() && !journal().is_empty())
+        records.push_back(
+            {.key = {incarnation_, RecordKey::Type::dead_letter},
+             .value = dead_letter_queue,
+             .stored_as = dead_letter_ ? dead_letter_->stored_as : 0});
+    for (auto& record : records) {
         record.version = ++last_version_;
         std::ranges::move(store_.store_record(key_, record), std::back_inserter(effects));
     }

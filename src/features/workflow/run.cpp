@@ -49,7 +49,7 @@ void Run::prepare() try {
     if (std::exchange(prepared_, true)) return;
     store.statements();
     store.confirm_time();
-    if (context->replays->covers(id)) static_cast<void>(recorder.incarnation());
+    if (marker.has_journal || context->replays->covers(id)) recorder.read_records();
     if (marker.has_parents) wait_for_parents();
     if (!halted_by()) deadline_ = read_deadline();
 } catch (const Error& error) {
@@ -86,7 +86,8 @@ void Run::close(bool has_succeeded) noexcept {
         const auto open = gate.open_call();
         if (has_succeeded && open && in_step != this)
             throw JobFailure("the handler has returned during " + open->described());
-        if (has_succeeded && !open && !halted_by()) recorder.check_complete();
+        if (has_succeeded && !open && !halted_by() && !context->has_batches)
+            recorder.check_complete(row_.queue);
     } catch (...) {
         gate.halt(std::current_exception());
     }
@@ -113,7 +114,8 @@ void Run::add_effects(const consume::Decision& decision, Effects& effects) noexc
     add_event_effects(store, event, row_, effects, std::move(details));
 
     if (event == wait) add_waits(effects);
-    recorder.add_effects(event, effects);
+    const bool moves_to_queue = store.described().moves_dead_letters_to_queue();
+    recorder.add_effects(event, moves_to_queue ? context->dead_letter : "", effects);
 }
 
 // The settlement writes the waits, so a worker that has lost the job changes nothing.

@@ -22,7 +22,7 @@ public:
 
     // Returns whether the job's run is to end, so that the next one replays it.
     [[nodiscard]] bool begin_for(const Id& job);
-    // Whether the job has been replayed. Its journal is then checked even if its handler makes no call.
+    // Whether the job has been replayed. Its journal is then read even if its row cannot be marked.
     [[nodiscard]] bool covers(const Id& job);
 
 private:

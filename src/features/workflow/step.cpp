@@ -185,9 +185,9 @@ std::vector<StepResult> OpenSteps::end() {
     std::optional<Timestamp> next_attempt;
     for (const auto* step : records_) {
         if (step->state == State::done)
-            results.push_back({step->value.value_or("")});
+            results.push_back({.value = step->value.value_or(""), .name = step->label()});
         else if (step->state == State::failed)
-            results.push_back({.failure = failure_of(*step)});
+            results.push_back({.failure = failure_of(*step), .name = step->label()});
         else if (step->until)
             next_attempt = std::min(next_attempt.value_or(Timestamp::max()), *step->until);
         else

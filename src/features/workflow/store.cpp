@@ -3,12 +3,15 @@
 #include "engine/claim/open_queue.hpp"
 #include "engine/control/registration.hpp"
 #include "engine/control/schema.hpp"
+#include "engine/control/shared_state.hpp"
 #include "features/workflow/wakeups.hpp"
 #include "foundation/base/backoff.hpp"
+#include "foundation/base/json_object.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/db/conflict_retry.hpp"
 #include "storage/query/server_clock.hpp"
 #include "storage/sql/schema/column_types.hpp"
+#include "storage/sql/workflow/jobs.hpp"
 #include "storage/sql/workflow/promises.hpp"
 #include "storage/sql/workflow/steps.hpp"
 
@@ -162,6 +165,22 @@ void Store::require_steps() {
             "deadline of an earlier one with its id: describe a created_at column");
 }
 
+// Otherwise the database would reject the settlement of a job that has done some of its steps.
+void Store::require_right_to_mark() try {
+    const auto& t = statements().table();
+    if (may_mark_ || t.find(Role::headers) == nullptr || t.dialect.capabilities().single_writer)
+        return;
+    write({bound(sql::update_no_headers(statements()))});
+    may_mark_ = true;
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::permission_denied) throw;
+    reject(
+        fmt::format(
+            "a job with steps or waits is marked by a header: grant UPDATE on the column \"{}\"",
+            described_.column(Role::headers)),
+        ErrorCode::schema);
+}
+
 void Store::reject_unknown(std::string_view owner) const {
     const auto subject = printable(owner::subject(owner));
     reject(
@@ -278,6 +297,40 @@ claim::Effect Store::lift_deadline(const std::string& job, const std::string& in
     const Record lifted{
         .key = {incarnation, RecordKey::Type::no_deadline}, .version = next_serial()};
     return store_record(job, lifted).front();
+}
+
+bool Store::has_records(const Id& job) try {
+    if ((was_refused_ && !is_open()) || !supports_steps()) return false;
+    const auto select = sql::select_any_promise(statements(), owner::of(owner::steps, key_of(job)));
+    return read_briefly(select).rows() > 0;
+} catch (const Error& error) {
+    if (!control::is_unavailable(error) && error.code() != ErrorCode::invalid_config) throw;
+    was_refused_ = true;
+    return false;
+}
+
+std::optional<claim::Effect> Store::mark_journal(const StoredJob& job) {
+    const auto* column = statements().table().find(Role::headers);
+    const auto relation = sql::lower(described_.relation());
+    auto marker = job.marker.within(relation);
+    // Some languages write an empty dictionary in these ways.
+    const bool is_empty = job.headers.empty() || job.headers == "null" || job.headers == "[]";
+    if (marker.has_journal || column == nullptr || column->computed || !supports_steps() ||
+        (!is_empty && !split_json_object(job.headers)))
+        return std::nullopt;
+    marker.has_journal = true;
+    marker.table = relation;
+    const auto marked = marker.added_to(job.headers);
+    if (const auto length = sql::declared_length(*column); length && std::ssize(marked) > *length)
+        return std::nullopt;
+    return bound(sql::replace_headers(statements(), job.id, job.headers, marked));
+}
+
+claim::Effect Store::forget_first_due(const std::string& job, const std::string& incarnation) {
+    return bound(sql::remove_promise(
+        statements(), {.owner = owner::of(owner::steps, job),
+                       .name = RecordKey{incarnation, RecordKey::Type::first_due}.text(),
+                       .check_at = never_checked}));
 }
 
 // A push holds a shared lock on the group's row, which keeps the group from being closed meanwhile.

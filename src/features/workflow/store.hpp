@@ -84,6 +84,7 @@ public:
     void require_waiting();
     void require_steps(); // also for deadlines, which depend on the journal
     [[nodiscard]] bool supports_steps();
+    void require_right_to_mark(); // for a worker; see mark_journal()
     // Throws `not_found` for an owner that names a job or a job group.
     [[noreturn]] void reject_unknown(std::string_view owner) const;
 
@@ -124,6 +125,14 @@ public:
     [[nodiscard]] claim::Effect remove_record(const std::string& job, const Record& record);
     [[nodiscard]] claim::Effect lift_deadline(
         const std::string& job, const std::string& incarnation);
+    // Whether the job may have records. False without a statement once the table is known to have no steps.
+    [[nodiscard]] bool has_records(const Id& job);
+    // Returns the statement that sets Marker::has_journal, given the row with all its headers. Empty
+    // if the row has that mark, or its headers cannot hold it.
+    [[nodiscard]] std::optional<claim::Effect> mark_journal(const StoredJob& job);
+    // After a redrive, a worker's `expires` counts anew; see RecordKey::Type::first_due.
+    [[nodiscard]] claim::Effect forget_first_due(
+        const std::string& job, const std::string& incarnation);
     // The statements that create a group, and that give it the state `done` or `cancelled`.
     [[nodiscard]] claim::Effect open_job_group(const std::string& name);
     [[nodiscard]] Effects close_job_group(const std::string& name, ResultState state);
@@ -143,6 +152,8 @@ private:
     std::mutex mutex_;
     std::unique_ptr<const sql::WorkflowSql> statements_; // set once
     std::atomic<const sql::WorkflowSql*> opened_ = nullptr;
+    std::atomic<bool> was_refused_ = false; // has_records() could not open it
+    std::atomic<bool> may_mark_ = false;
 };
 
 // Calls `visit` with consecutive parts of at most page_size elements.

@@ -97,9 +97,8 @@ public:
                    Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
             const auto& policy = policies->of(job);
             auto marker = is_asked_for ? Marker() : Marker::take_from(job.headers);
-            if (marker && !marker->table.empty() &&
-                marker->table != sql::lower(context->store->described().relation()))
-                marker->expires_at.reset();
+            if (marker) marker = marker->within(sql::lower(context->store->described().relation()));
+            if (marker && !is_asked_for && marker->is_empty()) marker.reset();
             const bool has_hook =
                 find_death_hook(context->death_hooks, job.queue, job.kind) != nullptr;
             if (!marker && (policy.expires || has_hook || context->replays->covers(job.id)))
@@ -109,9 +108,18 @@ public:
         };
     }
 
-    consume::ReadRenewedAttempts renewed_attempts_in(const TableSpec& table) override {
-        return [store = table_for(table).store](const Id& job, int attempt) {
-            return read_renewed_attempts(*store, job, attempt);
+    // A job without records stays a plain job, whose ack may wait for others.
+    consume::RecallAttempts recall_for(const consume::SubscriptionConfig& config) override {
+        if (config.handler.call_batch) return {};
+        return [this, store = table_for(config.table).store](consume::Job& job, int attempt) {
+            const auto* known = static_cast<Run*>(job.attachment());
+            const bool is_marked = known != nullptr && known->marker.has_journal;
+            const bool may_have_steps =
+                store->is_open() || core_.has_control_tables(store->described().name());
+            if (!is_marked && !(may_have_steps && store->has_records(job.id())))
+                return job.renew_attempts(0);
+            auto& run = static_cast<Run&>(*job.require_attachment());
+            job.renew_attempts(run.recorder.renewed_attempts(attempt));
         };
     }
 
@@ -416,26 +424,30 @@ StepCall Workflow::begin_parallel(
         *run_, [&] { return std::make_shared<OpenSteps>(run_, name, steps, options); }));
 }
 
-static std::string value_of_only_step(StepCall& call) {
-    auto result = std::move(call.end().front());
-    if (result.failure) throw StepFailed(*result.failure);
-    return std::move(result.value);
-}
-
-std::string Workflow::run_step(
+StepResult Workflow::run_step(
     std::string_view name, const StepOptions& options,
     const detail::workflow::StepBody& body) const {
     auto call = begin_step(name, options);
     attempt_steps(call.steps(), std::array{&body}, 1);
-    return value_of_only_step(call);
+    return std::move(call.end().front());
 }
 
-std::string Workflow::run_step(
+StepResult Workflow::run_step(
     std::string_view name, const StepOptions& options, StepConnection& connection,
     const std::function<std::string()>& body) const {
     auto call = begin_step(name, options);
     attempt_step_on(call.steps(), connection, body);
-    return value_of_only_step(call);
+    return std::move(call.end().front());
+}
+
+// The codec's message may quote the value, so it is not logged.
+void StepResult::reject_value(const std::exception& cause) const {
+    throw JobFailure(
+        fmt::format(
+            "the stored value of step \"{}\" cannot be decoded: let its type accept that value, or "
+            "redrive the job from that step",
+            printable(name)),
+        std::nullopt, cause.what());
 }
 
 std::vector<StepResult> Workflow::parallel(

@@ -32,12 +32,21 @@ State stored_state(
     return State::done;
 }
 
+Marker Marker::within(std::string_view relation) const {
+    auto own = *this;
+    if (table.empty() || table == relation) return own;
+    own.expires_at.reset();
+    own.has_journal = false;
+    return own;
+}
+
 std::string Marker::added_to(std::string_view headers) const {
     JsonMembers fields;
     if (keep_result)
         fields.push_back({std::string(keep_result_field), std::to_string(keep_result->count())});
     if (result_is_optional) fields.push_back({"optional", "true"});
     if (expires_at) fields.push_back({"expires_at", quote_json(format_timestamp(*expires_at))});
+    if (has_journal) fields.push_back({"journal", "true"});
     if (!table.empty()) fields.push_back({"table", quote_json(table)});
     if (has_parents) fields.push_back({std::string(parents_field), "true"});
     if (!job_group.empty()) fields.push_back({"group", quote_json(job_group)});
@@ -56,6 +65,7 @@ std::optional<Marker> Marker::take_from(std::string& headers) {
     for (const auto& field : split_json_object(found->json).value_or(JsonMembers())) {
         if (field.name == "optional") marker.result_is_optional = true;
         if (field.name == "expires_at") marker.expires_at = as_timestamp(column_value(field));
+        if (field.name == "journal") marker.has_journal = true;
         if (field.name == "table") marker.table = as_text(column_value(field)).value_or("");
         if (field.name == parents_field) marker.has_parents = true;
         if (field.name == "group") marker.job_group = as_text(column_value(field)).value_or("");

@@ -57,8 +57,14 @@ struct Marker {
     bool has_parents = false;
     std::string job_group = {};
     std::optional<Timestamp> expires_at = {};
-    std::string table = {}; // where the deadline applies, which is not in a dead-letter table
+    bool has_journal = false; // a run has begun a step or a wait
+    std::string table = {};   // where the last two apply, which is not in a dead-letter table
 
+    // Returns the marker without what applies only in another table than this one.
+    [[nodiscard]] Marker within(std::string_view relation) const;
+    [[nodiscard]] bool is_empty() const noexcept {
+        return !keep_result && !has_parents && !expires_at && !has_journal;
+    }
     [[nodiscard]] bool is_overdue(Timestamp now) const { return expires_at && *expires_at <= now; }
 
     [[nodiscard]] std::string added_to(std::string_view headers) const;

@@ -40,7 +40,7 @@ std::vector<Transition> make_transitions() {
         {E::dependency_failed,  {waiting}, failed_by_dependency,
             {.result = R::dead, .rechecks_waits = true, .pushes_death_hook = true}},
         {E::dependency_revived, {failed_by_dependency}, waiting, {.result = R::pending, .rechecks_waits = true}},
-        // Only while the job's journal is empty. A `running` job has been claimed, but its run has not begun.
+        // Only until the job finishes a step or begins a wait. A `running` job has been claimed, but its run has not begun.
         {E::expire, {due, deferred, scheduled, retrying, waiting, running}, expired,
             {.result = R::expired, .rechecks_waits = true, .pushes_death_hook = true}},
 

@@ -112,7 +112,13 @@ func Step[T any](j *Job, name string, options Members, work func() (T, error)) (
 	if results[0].Failure != nil {
 		return value, results[0].Failure
 	}
-	err = json.Unmarshal(results[0].Bytes(), &value)
+	if err = json.Unmarshal(results[0].Bytes(), &value); err != nil {
+		// The step's work is done, so the handler must not go on as if the step had failed.
+		message := fmt.Sprintf("the stored value of step %q cannot be decoded: %v", name, err)
+		if err = j.Call("halt", Members{"error": message}, nil); err == nil {
+			err = &Error{"job_failure", message}
+		}
+	}
 	return value, err
 }
 
@@ -283,7 +289,7 @@ func (j *Job) notify(members Members) {
 
 func (j *Job) wait(call, name string, timeout time.Duration) ([]byte, error) {
 	members := Members{"name": name}
-	if timeout > 0 {
+	if timeout != 0 {
 		members["timeout"] = timeout.Milliseconds()
 	}
 	var reply struct {

@@ -58,7 +58,7 @@ struct KeyLookup {
 // Selects those of the jobs whose latest attempt may have crashed. If it was their last, they die at
 // their next claim.
 [[nodiscard]] Statement select_possibly_crashed(const TableSql& t, std::span<const Id> ids);
-// Selects a row if the job has stored a step, or its start.
+// Selects a row if the job has stored a step, or its start. Its value is 1 if the job's deadline is lifted.
 [[nodiscard]] Statement select_any_step(
     const TableSql& t, const ControlSql& control, const Id& job);
 // Selects the job that holds the key for which the job Parameter::id waits, or NULL, and that key.

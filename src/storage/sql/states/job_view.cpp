@@ -200,8 +200,11 @@ Sql may_have_parents(const TableSql& t) {
 }
 
 // A ClientSession may key rows by column name, so each expression has its own.
-Sql select_stored_jobs(const JobView& view, std::string_view from) {
+Sql select_stored_jobs(const JobView& view, std::string_view from, bool with_any_headers) {
     const TableSql& t = view.t;
+    const Sql headers = with_any_headers && t.find(Role::headers) != nullptr
+                            ? Sql(t.as_text(t.column(Role::headers)))
+                            : marked_headers(t);
     const Sql due_at = t.has(Role::due_at) ? t.column(Role::due_at) : "NULL";
     const Sql created_at =
         t.has(Role::created_at) ? t.dialect.stable_text(t.column(Role::created_at)) : "''";
@@ -212,7 +215,7 @@ Sql select_stored_jobs(const JobView& view, std::string_view from) {
         {t.id, job_state(view) + " AS rowq_state", queue_of_job(t) + " AS rowq_queue",
          due_at + " AS rowq_due_at", created_at + " AS rowq_created_at",
          last_error_of_job(t) + " AS rowq_error", key + " AS rowq_key",
-         marked_headers(t) + " AS rowq_headers",
+         headers + " AS rowq_headers",
          (t.has(Role::kind) ? kind_of_job(t) : "''") + " AS rowq_kind"},
         ", ");
     return "SELECT " + columns + " FROM " + (from.empty() ? t.name : t.dialect.quote_table(from));

@@ -70,7 +70,9 @@ struct JobView {
 [[nodiscard]] Sql may_have_parents(const TableSql& t);
 
 // "SELECT .. FROM ..", for control::read_stored_jobs(). `from`: a dead-letter table to read instead.
-[[nodiscard]] Sql select_stored_jobs(const JobView& view, std::string_view from = {});
+// Unless `with_any_headers`, it selects marked_headers().
+[[nodiscard]] Sql select_stored_jobs(
+    const JobView& view, std::string_view from = {}, bool with_any_headers = false);
 [[nodiscard]] Statement select_listed_jobs(const JobView& view, std::span<const Id> ids);
 // Selects nothing, but fails unless the user can read jobs from the dead-letter table `from`.
 [[nodiscard]] Statement select_no_stored_jobs(const TableSql& t, std::string_view from);

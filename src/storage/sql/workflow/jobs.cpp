@@ -15,6 +15,27 @@ Statement select_jobs(
         (lock == PromiseLock::none ? "" : w.table().lock_or_skip(RowChange::keeps_keys)));
 }
 
+Statement select_job_and_headers(const WorkflowSql& w, const Id& job) {
+    const auto& t = w.table();
+    return t.statement(select_stored_jobs({t}, {}, true) + where({id_among(t, {&job, 1})}));
+}
+
+Statement replace_headers(
+    const WorkflowSql& w, const Id& job, const std::string& old, const std::string& headers) {
+    const auto& t = w.table();
+    const auto column = t.column(Role::headers);
+    const Sql is_unchanged = "COALESCE(" + t.as_text(column) + ", '') = " + Sql::value(old);
+    return t.statement(
+        "UPDATE " + t.name + " SET " + column + " = " + Sql::value(headers) +
+        where({t.id + " = " + id_value(w, job), is_unchanged}));
+}
+
+Statement update_no_headers(const WorkflowSql& w) {
+    const auto& t = w.table();
+    const auto column = t.column(Role::headers);
+    return t.statement("UPDATE " + t.name + " SET " + column + " = " + column + " WHERE false");
+}
+
 Statement select_markers(const WorkflowSql& w, std::span<const Id> ids) {
     // The text of MySQL's timestamp depends on the time zone of the session, which may be the application's.
     const auto* created_at = w.table().find(Role::created_at);

@@ -10,6 +10,13 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_jobs(
     const WorkflowSql& w, std::span<const Id> ids, PromiseLock lock = {},
     std::string_view from = {});
+// Like select_jobs(), with the job's headers even if they have no marker.
+[[nodiscard]] Statement select_job_and_headers(const WorkflowSql& w, const Id& job);
+// Sets the job's headers, unless they are no longer `old`.
+[[nodiscard]] Statement replace_headers(
+    const WorkflowSql& w, const Id& job, const std::string& old, const std::string& headers);
+// Changes nothing, but fails unless the user may update the headers.
+[[nodiscard]] Statement update_no_headers(const WorkflowSql& w);
 // Selects the id, marked_headers() and the incarnation of these jobs, in any session.
 [[nodiscard]] Statement select_markers(const WorkflowSql& w, std::span<const Id> ids);
 // Selects when the oldest job was pushed that is unfinished, or has failed and has steps:

@@ -28,10 +28,10 @@ Statement select_first_promise(const WorkflowSql& w, const std::string& owner) {
         w.promises_where("owner = " + Sql::value(owner), true) + " ORDER BY ordinal, name LIMIT 1");
 }
 
-Statement select_promises_ending_in(
-    const WorkflowSql& w, const std::string& owner, const std::string& end_of_name) {
-    return w.table().statement(w.promises_where(
-        "owner = " + Sql::value(owner) + " AND name LIKE " + Sql::value("%" + end_of_name), true));
+Statement select_any_promise(const WorkflowSql& w, const std::string& owner) {
+    return w.table().statement(
+        "SELECT 1 FROM " + w.promises() + where({"owner = " + Sql::value(owner), w.in_table()}) +
+        limited_to(1));
 }
 
 Statement last_ordinal(const WorkflowSql& w, const std::string& owner) {

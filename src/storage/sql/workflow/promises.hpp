@@ -10,8 +10,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_promise(const WorkflowSql& w, const Promise& key);
 [[nodiscard]] Statement select_first_promise(
     const WorkflowSql& w, const std::string& owner); // by ordinal
-[[nodiscard]] Statement select_promises_ending_in(
-    const WorkflowSql& w, const std::string& owner, const std::string& end_of_name);
+[[nodiscard]] Statement select_any_promise(const WorkflowSql& w, const std::string& owner);
 [[nodiscard]] Statement last_ordinal(const WorkflowSql& w, const std::string& owner);
 [[nodiscard]] Statement promises_to_check(const WorkflowSql& w, Timestamp now, std::size_t limit);
 // Writes the state, value and times, if the row still has the state `expected`.

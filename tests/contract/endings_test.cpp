@@ -49,6 +49,29 @@ TEST_P(Deadlines, stop_retries_and_snoozes_unless_a_step_has_finished_or_a_wait_
         EXPECT_EQ(one.state, done) << to_string(one.id);
 }
 
+TEST_P(Deadlines, free_the_unique_key_of_a_job_whose_steps_have_only_failed) {
+    const std::map<std::string, PushOutcome> outcomes{
+        {"step fails", PushOutcome::deferred},
+        {"member fails", PushOutcome::deferred},
+        {"step", PushOutcome::duplicate},
+        {"member", PushOutcome::duplicate}};
+    for (const auto& one : outcomes)
+        publisher->push(one.first, {.unique_key = one.first, .expires = 1h});
+    work([&](Text job, const Delivery& delivery) {
+        const auto attempt = [&] {
+            if (job.ends_with("fails")) throw JobFailure("busy", retry_after(2h));
+        };
+        if (job.starts_with("step")) Workflow(delivery).step("charge", attempt);
+        if (job.starts_with("member")) Workflow(delivery).parallel("all", {{"charge", attempt}});
+        return retry_after(2h);
+    });
+    ASSERT_TRUE(eventually_reported(Event::Type::settled, outcomes.size()));
+    workers.reset();
+    pass_deadlines();
+    for (const auto& [key, outcome] : outcomes)
+        EXPECT_EQ(publisher->push("", {.unique_key = key}).outcome, outcome) << key;
+}
+
 TEST_P(Deadlines, of_a_worker_outlast_the_retries_of_a_step_but_not_a_redrive) {
     const auto work_with_deadline = [&](std::chrono::hours limit) {
         Kinds kinds;

@@ -774,6 +774,31 @@ TEST_P(GuardedSteps, fail_after_a_release) {
     expect_no_false_success(push_plain());
 }
 
+// On such a table, the release of a lock would otherwise need no statement.
+TEST_P(GuardedSteps, fail_in_a_table_without_attempts_and_the_mark_does_not_reset_their_count) {
+    create_table(database(), "plain");
+    const auto handler = [&](Text job, const Delivery& delivery) {
+        if (note(job) > 0) return;
+        const Workflow flow(delivery);
+        flow.step("charge", [] {});
+        if (job == "fails") throw Declined();
+        flow.halt();
+    };
+    workers.emplace(broker())
+        .subscribe(describe(strategy(), {.attempt = false}, "plain"), "q", handler)
+        .poll_interval(often)
+        .dead_letter("dead")
+        .max_attempts(2)
+        .backoff(1ms, 1ms);
+    workers->start();
+    for (const int id : {1, 2}) {
+        insert(session(), {.id = id, .payload = id == 1 ? "fails" : "stops"}, "plain");
+        ASSERT_TRUE(eventually([&] { return rows("plain WHERE queue = 'dead'") == id; }))
+            << trace() << recorder->troubles();
+    }
+    EXPECT_EQ(trace(), "fails fails stops stops stops");
+}
+
 TEST_P(GuardedStepsOnLeases, fail_after_a_crash_which_leaves_no_mark) {
     const auto id = push_plain();
     run_guarded([&](Flow flow) { flow.sleep("rest", 24h); });
@@ -809,6 +834,14 @@ using GuardedStepsOnPostgres = GuardedSteps;
 ROWQ_CASES(GuardedStepsOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
+
+TEST_P(GuardedStepsOnPostgres, cost_an_unmarked_first_attempt_no_read) {
+    run([](Flow) {});
+    const auto other = database().connect();
+    other->run("BEGIN; LOCK TABLE rowq_promises");
+    push_plain();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
+}
 
 TEST_P(GuardedStepsOnPostgres, do_not_start_if_their_worker_could_not_mark_the_row) {
     const auto role = session().one("SELECT current_database()") + "_worker";

@@ -27,7 +27,8 @@ template <class F>
 } // namespace detail
 
 /// Sets the options of one kind of job. Kinds::add() returns it, and each setter returns a copy. An option
-/// that is not set here has the subscription's value, or else that of the JobType.
+/// that is not set here has the value of the JobType, or else that of the subscription. If this is the
+/// subscription's only kind, the subscription overrides the JobType.
 ///
 /// @par Lifetime
 /// A handle: copies are cheap and refer to the same kind. After Broker::subscribe(), a setter throws Error `closed`.

@@ -62,6 +62,38 @@ TEST(JobPolicies, OutlastALongWeekendAndGiveUpOnlyIfJobsCanDie) {
     EXPECT_EQ(policy_of(table, options).max_attempts, std::nullopt);
 }
 
+TEST(JobPolicies, PreferTheKindThenTheTypeThenASubscriptionOfSeveralKinds) {
+    static constexpr JobType type{.kind = "typed", .max_attempts = 1, .backoff = 1h, .timeout = 1s};
+    SubscriptionOptions options;
+    options.max_attempts = 4;
+    options.backoff = {1min, 1min};
+    options.timeout = 4s;
+    options.stuck_after = 3s;
+    const auto policy_for = [&](const Handler& handler, const std::string& kind) {
+        Content job;
+        job.kind = kind;
+        return JobPolicies(with_delay, options, handler, {}).of(job);
+    };
+    auto several = handler_for({"typed", "tuned", "plain"});
+    several.kinds[0].type = several.kinds[1].type = &type;
+    several.kinds[1].max_attempts = 2;
+    const auto typed = policy_for(several, "typed");
+    EXPECT_EQ(typed.max_attempts, 1);
+    EXPECT_EQ(typed.after_failure(1, 0), retry_after(1h));
+    EXPECT_EQ(typed.timeout, 1s);
+    EXPECT_EQ(typed.stuck_after, 3s) << "which a type cannot declare";
+    EXPECT_EQ(policy_for(several, "tuned").max_attempts, 2);
+    EXPECT_EQ(policy_for(several, "tuned").timeout, 1s);
+    EXPECT_EQ(policy_for(several, "plain").max_attempts, 4);
+
+    several.kinds.resize(1);
+    EXPECT_EQ(policy_for(several, "typed").max_attempts, 4);
+    Handler single;
+    single.call = [](Delivery&) { return ack(); };
+    single.type = &type;
+    EXPECT_EQ(policy_for(single, "typed").max_attempts, 4);
+}
+
 TEST(JobPolicies, RejectMissingDuplicateAndInvalidKinds) {
     EXPECT_THROW(JobPolicies(with_delay, {}, handler_for({}), {}), Error);
     EXPECT_THROW(JobPolicies(with_delay, {}, handler_for({"a", "a"}), {}), Error);

@@ -81,10 +81,15 @@ JobOptions declared_by(const JobType* type) {
 JobPolicies::JobPolicies(
     const TableSpec& table, const SubscriptionOptions& options, const Handler& handler,
     const MiddlewareList& middleware) {
-    // A kind's own options override those of the subscription, which override those of the job's type.
+    // The more specific option wins. A subscription with one handler speaks about that handler's type,
+    // and overrides it. One with several kinds only sets their defaults. A Kind overrides both.
     const auto inherited = [&](const JobType* type, const std::string& owner) {
-        auto policy = overridden(
-            overridden(default_policy(table, options), declared_by(type), owner), options, "");
+        auto declared = declared_by(type);
+        if (options.timeout) declared.stuck_after = options.stuck_after; // a type cannot declare it
+        auto policy = default_policy(table, options);
+        policy = handler.kinds.size() > 1
+                     ? overridden(overridden(policy, options, ""), declared, owner)
+                     : overridden(overridden(policy, declared, owner), options, "");
         policy.middleware = middleware;
         return policy;
     };

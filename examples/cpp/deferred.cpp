@@ -1,4 +1,4 @@
-// A handler takes its delivery by value, and another thread settles it later.
+// A handler takes over its delivery, and another thread settles it later.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -27,7 +27,7 @@ int main() {
     broker
         .subscribe(
             jobs,
-            [&](const std::string&, rowq::Delivery delivery) { // takes ownership of the delivery
+            [&](const std::string&, rowq::Delivery&& delivery) { // takes ownership of the delivery
                 const std::lock_guard lock(mutex);
                 waiting.push_back(std::move(delivery));
                 arrived.notify_one();

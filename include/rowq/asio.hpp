@@ -48,7 +48,7 @@ template <class Executor, class F>
         "pass an executor, such as context.get_executor(); for one of Boost.Asio include <rowq/boost_asio.hpp>, and for one of standalone Asio <rowq/asio.hpp>");
     if constexpr (fits) {
         return [spawner = adapter::Spawner(executor),
-                shared = std::make_shared<F>(std::move(handler))](Job job, Delivery delivery) {
+                shared = std::make_shared<F>(std::move(handler))](Job job, Delivery&& delivery) {
             auto begin = [shared,
                           kept = std::make_shared<Job>(std::move(job))](const Delivery& owned) {
                 return adapter::begin_coroutine(*shared, *kept, owned);

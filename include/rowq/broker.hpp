@@ -229,7 +229,8 @@ public:
     /// - `(const T&)` or `(const T&, const Delivery&)`, optionally followed by `Tx&`. It returns an
     ///   Outcome, or acks by returning void. Any other return type does not compile; a job's result
     ///   is given to Delivery::set_result().
-    /// - `(const T&, Delivery)`. It owns the delivery, settles it and returns void.
+    /// - `(const T&, Delivery&&)`. It owns the delivery and returns void. It must settle the delivery
+    ///   or move it elsewhere, or the job runs again at once.
     /// - `(std::span<const T>)` or `(std::span<const T>, std::span<const Delivery>)` for batches.
     ///   It returns one Outcome (or void) for all jobs, or a std::vector<Outcome> in job order. If
     ///   the vector is too short, the remaining jobs are retried. It may also take a `Tx&`, whose

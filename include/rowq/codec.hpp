@@ -29,8 +29,8 @@ inline constexpr bool has_json_header = false;
 /// <rowq/json.hpp> adds every type that nlohmann-json can convert.
 ///
 /// @par Lifetime
-/// The bytes passed to decode() stay valid until the handler returns. If the handler takes its
-/// Delivery by value, they stay valid until that is settled or destroyed.
+/// The bytes passed to decode() stay valid until the handler returns. If the handler takes a
+/// `Delivery&&`, they stay valid until that is settled or destroyed.
 template <class T>
 struct DefaultCodec : detail::MissingCodec {
     DefaultCodec() {

@@ -19,7 +19,7 @@ namespace rowq {
 
 /// A move-only handle to a claimed job.
 ///
-/// A handler that takes `const Delivery&` can inspect the job. One that takes `Delivery` by value
+/// A handler that takes `const Delivery&` can inspect the job. One that takes `Delivery&&`
 /// owns it, and may move it to any thread and settle it later.
 ///
 /// @par Lifetime

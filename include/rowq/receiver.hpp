@@ -156,7 +156,7 @@ private:
     };
     /// @endcond
 
-    static void collect(T job, Delivery delivery) {
+    static void collect(T job, Delivery&& delivery) {
         Collecting::current->push_back({std::move(job), std::move(delivery)});
     }
 

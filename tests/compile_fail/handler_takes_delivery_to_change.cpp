@@ -1,4 +1,4 @@
-// expect: after the job, a handler may take only (const rowq::Delivery&), (rowq::Tx&), both in that order, or (rowq::Delivery) by value
+// expect: after the job, a handler may take only (const rowq::Delivery&), (rowq::Tx&), both in that order, or (rowq::Delivery&&)
 #include <rowq/rowq.hpp>
 
 #include <string>

@@ -28,13 +28,12 @@ void subscribe(rowq::Broker& broker) {
     broker.subscribe(jobs, "group", [](const std::string&) {});
     broker.subscribe(
         jobs, [](std::string, const rowq::Delivery&) { return rowq::retry_after(1s); });
-    broker.subscribe(jobs, [](const std::string&, rowq::Delivery) mutable {});
-    broker.subscribe(jobs, [](const std::string&, const rowq::Delivery) {});
+    broker.subscribe(jobs, [](const std::string&, rowq::Delivery&&) mutable {});
     broker.subscribe(transfers, [](const Transfer&) noexcept { return rowq::ack(); });
     broker.subscribe(jobs, Functor{});
     broker.subscribe(jobs, function);
     broker.subscribe(jobs, [](std::string_view) {});
-    broker.subscribe(jobs, [](std::string_view, rowq::Delivery) {});
+    broker.subscribe(jobs, [](std::string_view, rowq::Delivery&&) {});
     broker.subscribe(jobs, [](std::span<const std::byte>, const rowq::Delivery&) {});
     broker.subscribe(jobs, std::function<rowq::Outcome(const std::string&)>{});
     broker.subscribe(jobs, [](const std::string&, rowq::Tx&) {});

@@ -91,7 +91,7 @@ TEST_P(Codecs, a_payload_is_seen_without_a_copy_while_its_delivery_lives) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](std::string_view payload, Delivery delivery) {
+            [&](std::string_view payload, Delivery&& delivery) {
                 const std::lock_guard lock(mutex);
                 seen = payload;
                 kept = std::move(delivery);

@@ -214,7 +214,7 @@ TEST_P(TypedHeaders, that_do_not_decode_follow_the_decode_policy) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) {
+            [&](const std::string&, Delivery&& delivery) {
                 if (delivery.id().integer() < 3) static_cast<void>(delivery.headers<Trace>());
                 // Once the delivery is moved out, its new owner must settle it, even if the handler
                 // throws.

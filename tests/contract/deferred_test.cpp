@@ -44,7 +44,7 @@ TEST_P(Deferred, deliveries_are_settled_by_another_thread) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) { shelf.put(std::move(delivery)); })
+            [&](const std::string&, Delivery&& delivery) { shelf.put(std::move(delivery)); })
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually([&] { return shelf.size() == 1; }));
@@ -66,7 +66,7 @@ TEST_P(Deferred, deliveries_take_every_outcome) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) { shelf.put(std::move(delivery)); })
+            [&](const std::string&, Delivery&& delivery) { shelf.put(std::move(delivery)); })
         .workers(4)
         .poll_interval(1h)
         .max_attempts(9)
@@ -94,7 +94,7 @@ TEST_P(Deferred, a_delivery_dropped_unsettled_returns_its_row_at_once) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) {
+            [&](const std::string&, Delivery&& delivery) {
                 if (++runs == 2) delivery.settle(ack());
             })
         .poll_interval(often);
@@ -114,7 +114,7 @@ TEST_P(Deferred, a_handler_that_throws_is_left_to_its_failure_policy) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) {
+            [&](const std::string&, Delivery&& delivery) {
                 if (delivery.id() == Id{std::int64_t{1}}) throw std::runtime_error("early");
                 try {
                     const Delivery dropped = std::move(delivery);
@@ -145,7 +145,7 @@ TEST_P(Deferred, a_handler_that_always_throws_reaches_max_attempts) {
     Broker broker = this->broker();
     broker
         .subscribe(
-            jobs(), "q", [](const std::string&, Delivery) { throw std::runtime_error("always"); })
+            jobs(), "q", [](const std::string&, Delivery&&) { throw std::runtime_error("always"); })
         .on_failure([](const std::exception&, const Delivery&) { return retry(); })
         .poll_interval(often)
         .max_attempts(3)
@@ -164,7 +164,7 @@ TEST_P(Deferred, a_delivery_kept_past_the_stop_is_released_and_refused_afterward
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) { shelf.put(std::move(delivery)); })
+            [&](const std::string&, Delivery&& delivery) { shelf.put(std::move(delivery)); })
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually([&] { return shelf.size() == 1; }));
@@ -194,7 +194,7 @@ TEST_P(Deferred, deliveries_that_outlive_the_broker_throw_closed_and_emit_no_eve
         broker
             .subscribe(
                 jobs(), "q",
-                [&](const std::string&, Delivery delivery) { shelf.put(std::move(delivery)); })
+                [&](const std::string&, Delivery&& delivery) { shelf.put(std::move(delivery)); })
             .workers(2)
             .poll_interval(often);
         broker.start();
@@ -233,7 +233,7 @@ TEST_P(Deferred, settling_during_broker_destruction_commits_or_throws) {
         broker
             .subscribe(
                 jobs(), "q",
-                [&](const std::string&, Delivery delivery) { shelf.put(std::move(delivery)); })
+                [&](const std::string&, Delivery&& delivery) { shelf.put(std::move(delivery)); })
             .workers(rows)
             .poll_interval(often);
         broker.start();
@@ -257,7 +257,7 @@ TEST_P(Deferred, settlement_within_the_grace_period_commits) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) { shelf.put(std::move(delivery)); })
+            [&](const std::string&, Delivery&& delivery) { shelf.put(std::move(delivery)); })
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually([&] { return shelf.size() == 1; }));
@@ -282,7 +282,7 @@ TEST_P(DeferredLeases, deliveries_in_flight_do_not_occupy_a_worker) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) { shelf.put(std::move(delivery)); })
+            [&](const std::string&, Delivery&& delivery) { shelf.put(std::move(delivery)); })
         .workers(2)
         .max_in_flight(50)
         .poll_interval(often);
@@ -303,7 +303,7 @@ TEST_P(Deferred, handler_cannot_call_stop_even_after_settling) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) {
+            [&](const std::string&, Delivery&& delivery) {
                 delivery.settle(ack());
                 error = error_of([&] { broker.stop(); });
                 asked = true;
@@ -326,7 +326,7 @@ TEST_P(DeferredByLease, unsettled_deliveries_do_not_block_retries) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) {
+            [&](const std::string&, Delivery&& delivery) {
                 const bool fails = delivery.id() == Id{std::int64_t{3}} && delivery.attempt() == 1;
                 fails ? delivery.settle(retry()) : shelf.put(std::move(delivery));
             })

@@ -42,7 +42,7 @@ TEST_P(FailureHistory, keeps_the_last_ten_failures_of_a_job_that_dies_in_its_que
     add({.id = 1});
     add({.id = 2, .attempt = 14}); // crashes have used up its attempts
     Broker worker = broker();
-    const auto work = [](const std::string&, Delivery delivery) {
+    const auto work = [](const std::string&, Delivery&& delivery) {
         if (delivery.attempt() == 12) return delivery.settle(retry()); // not a failure
         const std::string message = "it's \"\\ é😀\n" + std::to_string(delivery.attempt());
         if (delivery.attempt() % 2 == 0) throw std::runtime_error(message);

@@ -239,7 +239,7 @@ TEST_P(Failures, settle_wraps_any_exception_in_error) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) {
+            [&](const std::string&, Delivery&& delivery) {
                 if (runs++ > 0) return delivery.settle(ack());
                 BrittleClock::break_after(0);
                 error = error_of([&] { delivery.settle(ack()); });
@@ -259,7 +259,7 @@ TEST_P(Failures, exception_while_destroying_a_delivery_is_reported) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) {
+            [&](const std::string&, Delivery&& delivery) {
                 if (runs++ > 0) return delivery.settle(ack());
                 // If the claim strategy releases the job without reading the clock, the worker's
                 // next claim fails instead.

@@ -195,7 +195,7 @@ TEST_P(ForkWithJob, leaves_the_job_with_the_parent) {
     add({});
     std::promise<Delivery> delivered;
     std::optional parent(broker());
-    parent->subscribe(jobs(), "q", [&](const std::string&, Delivery delivery) {
+    parent->subscribe(jobs(), "q", [&](const std::string&, Delivery&& delivery) {
         delivered.set_value(std::move(delivery));
     });
     parent->start();

@@ -312,7 +312,7 @@ TEST(JobTypesInTests, a_test_sees_what_was_pushed_and_runs_one_handler) {
         broker.run_handler(jobs, report, Report{}, {.unique_key = "taken"});
     });
     std::vector<Delivery> kept;
-    const auto keep = [&](const Foreign&, Delivery delivery) {
+    const auto keep = [&](const Foreign&, Delivery&& delivery) {
         kept.push_back(std::move(delivery));
     };
     EXPECT_THROW(broker.run_handler(jobs, keep, Foreign{}, {}, 1s), std::runtime_error);

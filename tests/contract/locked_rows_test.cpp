@@ -75,7 +75,7 @@ TEST_P(LockedRows, do_not_block_the_worker_that_releases_them) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) {
+            [&](const std::string&, Delivery&& delivery) {
                 gate.wait();
                 if (delivery.id() == Id{std::int64_t{2}}) delivery.settle(ack());
             })

@@ -385,7 +385,7 @@ TEST_P(Cancelling, the_holder_ends_the_job_without_releasing_it) {
 TEST_P(Cancelling, holds_however_the_holder_lets_go_before_it_has_polled) {
     std::mutex mutex;
     std::optional<Delivery> kept;
-    start_late_broker([&](const std::string&, Delivery delivery) {
+    start_late_broker([&](const std::string&, Delivery&& delivery) {
         const std::lock_guard lock(mutex);
         kept = std::move(delivery);
     });
@@ -541,7 +541,7 @@ TEST_P(OperatingServices, settling_does_not_wait_for_the_database_unless_asked_t
     worker
         .subscribe(
             mortal_jobs(), "q",
-            [&](const std::string&, Delivery delivery) {
+            [&](const std::string&, Delivery&& delivery) {
                 const std::lock_guard lock(mutex);
                 const auto id = delivery.id();
                 if (!kept.contains(id)) kept.emplace(id, std::move(delivery));

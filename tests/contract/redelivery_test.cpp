@@ -91,7 +91,7 @@ TEST_P(Redelivery, of_a_failing_job_backs_off_without_a_retry_after_column) {
 TEST_P(Redelivery, of_a_dropped_delivery_stops_at_max_attempts) {
     add({.id = 1});
     Broker broker = this->broker();
-    const auto drop_it = [&](const std::string&, Delivery delivery) {
+    const auto drop_it = [&](const std::string&, Delivery&& delivery) {
         ran(std::to_string(delivery.attempt()));
     };
     broker.subscribe(jobs(), "q", drop_it).workers(2).max_attempts(3).dead_letter("failed");
@@ -172,7 +172,7 @@ TEST_P(RedeliveryLoop, is_not_started_by_an_ack_that_loses_a_deadlock) {
 TEST_P(RedeliveryLoop, of_dropped_deliveries_backs_off) {
     add({.id = 1});
     Broker broker = this->broker();
-    broker.subscribe(jobs(), "q", [](const std::string&, Delivery) {}).workers(2);
+    broker.subscribe(jobs(), "q", [](const std::string&, Delivery&&) {}).workers(2);
     broker.start();
     expect_backoff();
 }

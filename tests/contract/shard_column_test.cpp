@@ -319,7 +319,7 @@ TEST_P(Shards, leases_in_several_are_renewed) {
     Broker broker = this->broker();
     std::mutex mutex;
     std::vector<Delivery> held;
-    const auto keep = [&](const std::string&, Delivery delivery) {
+    const auto keep = [&](const std::string&, Delivery&& delivery) {
         const std::lock_guard lock(mutex);
         held.push_back(std::move(delivery));
     };

@@ -112,7 +112,7 @@ TEST_P(Shutdown, may_be_started_by_an_observer) {
 TEST_P(Shutdown, may_be_started_by_a_settlement_callback) {
     add({.id = 1});
     Broker broker(database().url(), options().grace(1h));
-    broker.subscribe(jobs(), "q", [&](const std::string&, Delivery delivery) {
+    broker.subscribe(jobs(), "q", [&](const std::string&, Delivery&& delivery) {
         delivery.settle_async(ack(), [&](const Error*) { broker.stop(); });
     });
     broker.start();

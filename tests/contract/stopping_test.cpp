@@ -406,7 +406,7 @@ TEST_P(StoppingDeferredJobs, releases_all_that_handlers_have_kept) {
     broker
         .subscribe(
             jobs(), "q",
-            [&](const std::string&, Delivery delivery) {
+            [&](const std::string&, Delivery&& delivery) {
                 const std::lock_guard lock(mutex);
                 kept.push_back(std::move(delivery));
             })

@@ -149,7 +149,7 @@ private:
                 return work(id);
             });
         case HandlerKind::owning:
-            return broker.subscribe(table, "q", [work](const std::string& id, Delivery delivery) {
+            return broker.subscribe(table, "q", [work](const std::string& id, Delivery&& delivery) {
                 delivery.settle_async(work(id));
             });
         }

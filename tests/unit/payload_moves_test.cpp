@@ -85,7 +85,7 @@ TEST_F(PayloadMoves, a_view_points_to_the_original_buffer) {
 TEST_F(PayloadMoves, a_view_lives_as_long_as_the_delivery) {
     std::optional<Delivery> kept;
     std::string_view view;
-    handle(long_text, [&](std::string_view seen, Delivery delivery) {
+    handle(long_text, [&](std::string_view seen, Delivery&& delivery) {
         view = seen;
         kept = std::move(delivery);
     });

@@ -78,7 +78,7 @@ inline constexpr bool takes_after_job = std::is_same_v<
     std::tuple<std::tuple_element_t<0, typename Signature<F>::arguments>, Rest...>>;
 
 template <class F>
-inline constexpr bool owns_delivery = takes_after_job<F, Delivery>;
+inline constexpr bool owns_delivery = takes_after_job<F, Delivery&&>;
 template <class F>
 inline constexpr bool takes_tx =
     takes_after_job<F, Tx&> || takes_after_job<F, const Delivery&, Tx&>;
@@ -86,8 +86,8 @@ inline constexpr bool takes_tx =
 // Calls the handler with the job, plus the delivery and transaction if it takes them.
 template <class F, class First>
 typename Signature<F>::result invoke(F& handler, First&& first, Delivery& delivery, Tx& tx) {
-    if constexpr (owns_delivery<F>)
-        return handler(std::forward<First>(first), std::move(delivery));
+    if constexpr (owns_delivery<F>) // the temporary releases a job that the handler leaves in it
+        return handler(std::forward<First>(first), Delivery(std::move(delivery)));
     else if constexpr (takes_after_job<F, const Delivery&>)
         return handler(std::forward<First>(first), delivery);
     else if constexpr (takes_after_job<F, const Delivery&, Tx&>)
@@ -138,7 +138,7 @@ template <class Result, bool settles_itself>
         "a handler must return void or a rowq::Outcome, such as rowq::ack() or rowq::retry(); to keep a result, take a const rowq::Delivery& and call delivery.set_result(value); wrap a coroutine in rowq::on_executor()");
     static_assert(
         !called || settled_once,
-        "a handler that takes rowq::Delivery by value must settle it and return void");
+        "a handler that takes rowq::Delivery&& must settle it and return void");
     return called && known && settled_once;
 }
 
@@ -173,9 +173,15 @@ template <class TableType, class F>
         if constexpr (any) {
             constexpr bool rest_fits = takes_after_job<F> || owns_delivery<F> ||
                                        takes_after_job<F, const Delivery&> || takes_tx<F>;
+            // A parameter by value looks harmless, but would release the job instead of acking it.
+            constexpr bool by_value =
+                takes_after_job<F, Delivery> || takes_after_job<F, Delivery, Tx&>;
             static_assert(
-                rest_fits,
-                "after the job, a handler may take only (const rowq::Delivery&), (rowq::Tx&), both in that order, or (rowq::Delivery) by value");
+                !by_value,
+                "a handler must not take rowq::Delivery by value: take const rowq::Delivery&, and returning settles the job; or take rowq::Delivery&& to settle it yourself");
+            static_assert(
+                rest_fits || by_value,
+                "after the job, a handler may take only (const rowq::Delivery&), (rowq::Tx&), both in that order, or (rowq::Delivery&&)");
             if constexpr (rest_fits && check_first<TableType, std::tuple_element_t<0, Arguments>>())
                 return check_result<typename Signature<F>::result, owns_delivery<F>>();
         }

@@ -123,7 +123,7 @@ add_dependencies(rowq_contract ${helpers})
 add_dependencies(rowq_model rowq_process_model_worker)
 # The sanitizer stages build only the core tests, so those omit the processes that they never start.
 set(core_helpers ${helpers})
-list(FILTER core_helpers EXCLUDE REGEX "_(measured_.*|model_worker|refusing_kernel|sqlite_rows)$")
+list(FILTER core_helpers EXCLUDE REGEX "_(measured_.*|model_worker|other_mysql_library|refusing_kernel|sqlite_rows)$")
 add_dependencies(rowq_contract_core ${core_helpers})
 add_dependencies(rowq_faults ${core_helpers})
 if(TARGET rowq_cli)

@@ -1,4 +1,5 @@
 // Connecting to MySQL and MariaDB: session setup, TLS, authentication and connection errors.
+#include "support/child.hpp"
 #include "support/postgres_driver.hpp"
 #include "support/required.hpp"
 
@@ -74,6 +75,11 @@ GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(MysqlConnecting);
 INSTANTIATE_TEST_SUITE_P(
     Servers, MysqlConnecting, testing::Values(Server::mariadb, Server::mysql),
     [](const auto& each) { return std::string(to_string(each.param)); });
+
+TEST(MysqlClientLibrary, is_refused_if_it_is_not_libmariadb) {
+    Child program("other_mysql_library", {});
+    EXPECT_TRUE(program.line().value_or("").starts_with("this program links libmysqlclient"));
+}
 
 TEST_P(MysqlConnecting, applies_session_settings) {
     const auto settings = asked(

@@ -39,9 +39,15 @@ struct rowq::detail::SessionOf<soci::session> {
         if (name == "postgresql")
             return {"libpq", static_cast<soci::postgresql_session_backend*>(backend)->conn_};
 #endif
-#if __has_include(<mysql.h>)
+#if __has_include(<mysql.h>) && defined(LIBMARIADB)
         if (name == "mysql")
             return {"libmariadb", static_cast<soci::mysql_session_backend*>(backend)->conn_};
+#elif __has_include(<mysql.h>)
+        if (name == "mysql")
+            throw Error(
+                ErrorCode::invalid_config,
+                "rowq cannot use a connection of libmysqlclient: build SOCI and this program with "
+                "MariaDB Connector/C (libmariadb) instead, which also connects to MySQL");
 #endif
 #if __has_include(<sqlite3.h>)
         if (name == "sqlite3")

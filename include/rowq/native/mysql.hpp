@@ -7,6 +7,12 @@
 
 #include <mysql.h>
 
+// The two client libraries use the same names for structures with different layouts.
+#ifndef LIBMARIADB
+#error                                                                                             \
+    "rowq cannot use a connection of libmysqlclient: build with MariaDB Connector/C (libmariadb) instead, which also connects to MySQL"
+#endif
+
 namespace rowq::native {
 
 /// Returns the connection of a handler's transaction. It is valid until the handler returns.

@@ -105,9 +105,24 @@ ConnectedSession MysqlServerDatabase::connect() {
     return {std::move(connection), std::move(server), std::move(session_name)};
 }
 
+// Oracle's libmysqlclient has functions of the same names as libmariadb's, but other structures. In a
+// program that links both, rowq's calls may reach it, and would corrupt memory. Only libmariadb has
+// mariadb_get_infov(). Its mysql_get_client_version() returns that number, or a version before 5.
+void reject_other_client_library() {
+    std::size_t own = 0;
+    mariadb_get_infov(nullptr, MARIADB_CLIENT_VERSION_ID, &own);
+    const unsigned long called = mysql_get_client_version();
+    if (called == own || called < 50'000) return;
+    throw Error(
+        ErrorCode::invalid_config,
+        "this program links libmysqlclient, which rowq cannot work with: link only MariaDB "
+        "Connector/C (libmariadb), which also connects to MySQL");
+}
+
 } // namespace
 
 std::unique_ptr<Database> open_mysql(std::string_view url, const Options& options) {
+    reject_other_client_library();
     return std::make_unique<MysqlServerDatabase>(url, options);
 }
 

@@ -157,7 +157,7 @@ void Measurement::measure_latency() {
         next = std::max(next + interval, SteadyClock::now()); // no burst after a slow push
     }
     wait_for(workers, settings_.workers + pushed);
-    const auto latencies = workers.tally->take_latencies();
+    auto latencies = workers.tally->take_latencies();
     result_.load = {latencies.size(), per_second(pushed, next - start)};
     result_.p50 = percentile(latencies, 50);
     result_.p99 = percentile(latencies, 99);

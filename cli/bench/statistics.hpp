@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
-#include <vector>
+#include <span>
 
 namespace rowq::cli::bench {
 
@@ -15,11 +15,11 @@ using Seconds = std::chrono::duration<double>;
 }
 
 // The smallest sample that at least `percent` (1 to 100) of the samples do not exceed. Zero if there
-// are none.
-[[nodiscard]] inline Seconds percentile(std::vector<Seconds> samples, std::size_t percent) {
+// are none. Sorts the samples.
+[[nodiscard]] inline Seconds percentile(std::span<Seconds> samples, std::size_t percent) {
     if (samples.empty()) return {};
     std::ranges::sort(samples);
-    return samples.at((samples.size() * percent + 99) / 100 - 1);
+    return samples[(samples.size() * percent + 99) / 100 - 1];
 }
 
 // The time between pushes while latency is measured. The load is half of the throughput, so that no

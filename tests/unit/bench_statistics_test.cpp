@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include <vector>
+
 namespace rowq::cli::bench { namespace {
 
 TEST(BenchStatistics, a_percentile_is_the_sample_of_the_nearest_rank) {
@@ -15,9 +17,10 @@ TEST(BenchStatistics, a_percentile_is_the_sample_of_the_nearest_rank) {
 }
 
 TEST(BenchStatistics, p99_of_few_samples_is_the_largest) {
-    EXPECT_EQ(percentile({Seconds(3), Seconds(1), Seconds(2)}, 99).count(), 3);
-    EXPECT_EQ(percentile({Seconds(3), Seconds(1), Seconds(2)}, 50).count(), 2);
-    EXPECT_EQ(percentile({Seconds(7)}, 1).count(), 7);
+    std::vector few{Seconds(3), Seconds(1), Seconds(2)}, one{Seconds(7)};
+    EXPECT_EQ(percentile(few, 99).count(), 3);
+    EXPECT_EQ(percentile(few, 50).count(), 2);
+    EXPECT_EQ(percentile(one, 1).count(), 7);
     EXPECT_EQ(percentile({}, 99).count(), 0);
 }
 

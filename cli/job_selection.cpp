@@ -65,7 +65,8 @@ std::vector<Id> JobSelection::distinct_ids() const {
 }
 
 JobFilter JobSelection::filter() const {
-    return {parse_job_state(state), queue, distinct_ids(), error, search, kind, fingerprint};
+    const auto named = ids.empty() ? JobIds::any() : distinct_ids();
+    return {parse_job_state(state), queue, named, error, search, kind, fingerprint, all};
 }
 
 void blame_arguments(const std::function<void()>& command) try {

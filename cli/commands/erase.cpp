@@ -41,7 +41,7 @@ void print_erasure(const GlobalOptions& globals, const EraseReport& report, bool
 
 void run_erase(const GlobalOptions& globals, const EraseCommand& command) {
     auto query = command.query;
-    query.ids = command.jobs.distinct_ids();
+    query.ids = command.jobs.filter().ids;
     const AdminSession session(globals, {command.jobs.dead_letter});
     EraseReport report;
     blame_arguments([&] { report = session.admin.erase(query); });

@@ -84,6 +84,7 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
     const auto description = describe(globals);
     static_cast<void>(resolve_queue(description, jobs.queue));
     check_source_and_destination(command, description);
+    jobs.require_any();
     const AdminSession session(globals, {jobs.dead_letter});
     const auto table = session.admin.info();
     if (table.dead_letters.empty() && !table.has_dead_state)
@@ -99,7 +100,7 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
     const auto moved = command.bulk.run(globals, "moved", [&](const BulkOptions& options) {
         return session.admin.redrive(filter, options, command.to);
     });
-    const auto named = std::ssize(filter.ids);
+    const auto named = std::ssize(filter.ids.list());
     if (named == 0) report_skipped_jobs(globals, command, session.admin, table, filter, moved);
     if (moved >= named) return;
     const bool needs_origin = !table.dead_letters.empty() && table.has_queues && !command.to;
@@ -117,21 +118,17 @@ void add_redrive(CLI::App& app, const GlobalOptions& globals) {
     auto* redrive = app.add_subcommand(
         "redrive", "Make dead jobs due now, at attempt 1; they keep their failure history");
     redrive->footer("Example:\n  rowq redrive 17 18\n  rowq redrive --search timeout --dry-run\n"
-                    "  rowq redrive --dead-letter failed --to default");
+                    "  rowq redrive --all --dead-letter failed --to default");
     command->jobs.add_filters(*redrive, {"dead", "cancelled", "expired"});
-    const auto filters =
-        redrive->get_options([](CLI::Option* one) { return one->get_group() == "Filters"; });
     command->jobs.add_dead_letter(*redrive)->excludes("--queue");
     redrive->add_option(
         "--to", command->to, "The destination queue. Default: the one in which each job failed");
     command->bulk.add_options(*redrive);
-    redrive->add_option("ids", command->jobs.ids, "The ids of the jobs. Default: all dead jobs")
-        ->excludes("--limit");
+    command->jobs.add_ids(*redrive);
     auto* from_step = redrive->add_option(
         "--from-step", command->from_step,
         "Run this step, and all after it, again. Name it as \"rowq show\" does");
     from_step->needs("ids")->excludes("--to");
-    for (auto* filter : filters) from_step->excludes(filter);
     redrive->callback([&globals, command] { run(globals, *command); });
 }
 

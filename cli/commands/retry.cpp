@@ -58,7 +58,7 @@ void run(const GlobalOptions& globals, const RetryCommand& command) {
     const auto filter = command.jobs.filter();
     // Looks first, because a worker may take a job as soon as it is due.
     std::int64_t due = 0;
-    for (const auto& id : filter.ids) {
+    for (const auto& id : filter.ids.list()) {
         const auto found = session.admin.show(id);
         if (found &&
             (found->job.state == JobState::retrying || found->job.state == JobState::scheduled))
@@ -69,11 +69,11 @@ void run(const GlobalOptions& globals, const RetryCommand& command) {
     const auto retried = command.bulk.run(globals, "retried", [&](const BulkOptions& options) {
         return session.admin.retry_now(filter, options);
     });
-    if (filter.ids.empty() && !filter.state && retried == 0)
+    if (filter.ids.is_any() && !filter.state && retried == 0)
         print_note(
             globals,
             "no retrying job matches; for scheduled jobs, pass --state scheduled, and for dead jobs, use \"rowq redrive\"");
-    if (const auto named = std::ssize(filter.ids); retried + due < named)
+    if (const auto named = std::ssize(filter.ids.list()); retried + due < named)
         throw std::runtime_error(fmt::format(
             "{} of {} jobs were not retried, since they are locked, or neither retrying nor scheduled",
             named - retried - due, named));
@@ -92,7 +92,7 @@ void run(const GlobalOptions& globals, const MoveCommand& command) {
     const auto moved = command.bulk.run(globals, "moved", [&](const BulkOptions& options) {
         return session.admin.move(filter, command.to, options);
     });
-    if (const auto named = std::ssize(filter.ids); moved < named)
+    if (const auto named = std::ssize(filter.ids.list()); moved < named)
         throw std::runtime_error(fmt::format(
             "{} of {} jobs were not moved, since they are missing, running, locked, finished or in that queue already",
             named - moved, named));

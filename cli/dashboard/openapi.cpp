@@ -99,7 +99,7 @@ void OpenApi::validate(const json& value, const json& schema, const std::string&
             throw invalid_request(fmt::format("{} must be UTF-8 without zero bytes", name));
         if (text.empty() && rules.contains("minLength"))
             throw invalid_request(fmt::format("{} must not be empty", name));
-    } else if (value.empty() && (rules.contains("minItems") || rules.contains("minProperties"))) {
+    } else if (value.empty() && rules.contains("minProperties")) {
         throw invalid_request(fmt::format("{} must not be empty", name));
     } else if (value.is_array()) {
         for (const auto& item : value) validate(item, rules.at("items"), name + "[]");

@@ -47,7 +47,8 @@ JobFilter filter_of(const json& arguments) {
         .kind = text_of(arguments, "kind"),
         .fingerprint = text_of(arguments, "fingerprint")};
     if (arguments.contains("ids")) {
-        for (const auto& id : arguments.at("ids")) filter.ids.emplace_back(id.get<std::string>());
+        const auto ids = arguments.at("ids").get<std::vector<std::string>>();
+        filter.ids = std::vector<Id>(ids.begin(), ids.end());
     }
     return filter;
 }

@@ -13,9 +13,11 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace rowq {
@@ -34,16 +36,45 @@ struct AdminOptions {
     std::string dead_letter = {};
 };
 
+/// A condition on the ids of jobs: a list, or any(). An empty list selects no job.
+class JobIds {
+public:
+    /// Selects no job.
+    JobIds() = default;
+    /// Selects these jobs. An integer id may be given as text.
+    JobIds(std::initializer_list<Id> ids) : list_(ids) {}
+    /// Selects these jobs. An integer id may be given as text.
+    JobIds(std::vector<Id> ids) : list_(std::move(ids)) {} // NOLINT(google-explicit-constructor)
+
+    /// Returns the absence of a condition.
+    [[nodiscard]] static JobIds any() {
+        JobIds ids;
+        ids.is_any_ = true;
+        return ids;
+    }
+
+    /// Whether this is any().
+    [[nodiscard]] bool is_any() const noexcept { return is_any_; }
+    /// Returns the listed ids. Empty for any().
+    [[nodiscard]] const std::vector<Id>& list() const noexcept { return list_; }
+
+private:
+    std::vector<Id> list_;
+    bool is_any_ = false;
+};
+
 /// Selects jobs. A job must meet every condition that is set, and the table's `where`.
 struct JobFilter {
     std::optional<JobState> state = {};     ///< default: any state
     std::optional<std::string> queue = {};  ///< default: any queue
-    std::vector<Id> ids = {};               ///< an integer id may be given as text
+    JobIds ids = JobIds::any();             ///< an empty list selects no job
     std::optional<std::string> error = {};  ///< the exact last error
     std::optional<std::string> search = {}; ///< occurs in the payload or the last error
     std::optional<std::string> kind = {};   ///< the exact kind; "" selects jobs without one
     /// The jobs of this ErrorGroup. Without `state`, selects only dead and retrying jobs.
     std::optional<std::string> fingerprint = {};
+    /// Lets Admin::delete_all(), cancel_all() and redrive() run although no condition is set.
+    bool all = false;
 };
 
 /// Asks for one page of jobs.
@@ -96,7 +127,7 @@ enum class CancelResult : std::uint8_t {
 
 /// Selects the jobs for Admin::erase(). Set exactly one of `ids`, `key` and `search`.
 struct EraseQuery {
-    std::vector<Id> ids = {};            ///< each means the newest job that has had it
+    JobIds ids = JobIds::any();          ///< each means the newest job that has had it
     std::optional<std::string> key = {}; ///< the exact partition key or unique key
     /// Occurs in the payload. Ignores the case of the letters A to Z.
     std::optional<std::string> search = {};
@@ -308,7 +339,8 @@ public:
 
     /// @name Actions on many jobs
     /// Each changes at most 1,000 jobs per transaction, skips jobs that are running or locked, and
-    /// returns the number of jobs that it changed.
+    /// returns the number of jobs that it changed. cancel_all(), delete_all() and redrive() throw Error
+    /// `invalid_config` for a filter without any condition, unless it sets JobFilter::all.
     /// @{
 
     /// Makes retrying jobs due now. They keep their attempt count. Scheduled jobs are included only
@@ -330,7 +362,7 @@ public:
     /// revived only if the filter names their ids or their state. A job that was waiting waits again.
     /// @param to The queue to move them to. Default: the queue in which each one failed.
     std::int64_t redrive(
-        const JobFilter& filter = {}, const BulkOptions& options = {},
+        const JobFilter& filter, const BulkOptions& options = {},
         const std::optional<std::string>& to = {}) const;
 
     /// Deletes jobs that ended at least `age` ago: done ones, unless the filter names another state.

@@ -406,7 +406,8 @@ nb::object show(const Engine& engine, const Id& id) {
 
 JobFilter read_job_filter(const Fields& read) {
     JobFilter to;
-    read("queue", to.queue)("kind", to.kind)("ids", to.ids)("search", to.search);
+    read("queue", to.queue)("kind", to.kind)("search", to.search);
+    if (auto ids = read.find<std::vector<Id>>("ids")) to.ids = std::move(*ids);
     const auto state = read.find<std::string>("state");
     if (state) to.state = parse_job_state(*state);
     if (state && !to.state)

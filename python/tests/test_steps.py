@@ -130,7 +130,7 @@ def test_the_fate_of_a_child_is_replayed(app, run, trace):
 
     eventually(lambda: "dead" in trace)
     waits(flow)
-    command("rowq", "redrive")
+    command("rowq", "redrive", "--all")
     app.job(2).result(SOON)
     app.send_event("go")
     flow.result(SOON)
@@ -181,7 +181,7 @@ def test_nothing_ships_after_a_refund_for_an_error_outside_the_steps(run, trace,
         await job.astep("ship", trace.do, "ship")
 
     dies(flow, "departs from the job's journal" if is_supported else "job.aparallel")
-    command("rowq", "redrive")
+    command("rowq", "redrive", "--all")
     dies(flow, 'asks for step "ship"')
     assert "refund" in trace and "ship" not in trace
 
@@ -378,7 +378,7 @@ def test_retries(app, run, trace):
 
     dies(flow, "not sent in time")
     app.send_event("paid")
-    command("rowq", "redrive")
+    command("rowq", "redrive", "--all")
     flow.result(SOON)
     assert trace == [*"aabbccddeeffxxxxxyppppp"]
 

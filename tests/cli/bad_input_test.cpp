@@ -95,7 +95,7 @@ TEST_P(BadInput, the_short_flag_that_other_queues_use_for_a_queue) {
 
 TEST_P(BadInput, connection_urls) {
     for (const std::string command :
-         {"push x", "work --exec true", "ls", "stats", "redrive --dead-letter a --to b"}) {
+         {"push x", "work --exec true", "ls", "stats", "redrive --all --dead-letter a --to b"}) {
         refused("rowq " + command + " --db nonsense", 1, "unrecognized connection URL");
         refused("rowq " + command + " --db ''", 1, "the connection URL is empty");
         refused("rowq " + command + " --db sqlite:nowhere/file.db", 1, "nowhere/file.db");
@@ -119,7 +119,7 @@ TEST_P(BadInput, connection_urls) {
 
 TEST_P(BadInput, missing_tables) {
     for (const std::string command :
-         {"push x", "work --exec true", "ls", "stats", "redrive --dead-letter a --to b"}) {
+         {"push x", "work --exec true", "ls", "stats", "redrive --all --dead-letter a --to b"}) {
         refused("rowq " + command + " --table nothing", 1, "rowq init");
         refused("rowq " + command + " --table nothing", 1, "nothing");
     }
@@ -131,7 +131,7 @@ TEST_P(BadInput, missing_tables) {
 TEST_P(BadInput, incompatible_tables) {
     session().run("CREATE TABLE other (id INTEGER PRIMARY KEY, queue varchar(99))");
     for (const std::string command :
-         {"push x", "work --exec true", "ls", "stats", "redrive --dead-letter a --to b"})
+         {"push x", "work --exec true", "ls", "stats", "redrive --all --dead-letter a --to b"})
         refused("rowq " + command + " --table other", 1, "other");
     const std::string time = of(GetParam(), "boolean", "BLOB", "boolean");
     session().run(
@@ -169,9 +169,10 @@ TEST_P(BadInput, configuration_files) {
     refused("rowq redrive --config flat.toml --dead-letter dead --to g", 2, "--to");
     refused("rowq work --config flat.toml --exec true --max-attempts 3", 2, "--dead-letter");
     refused("rowq ls --config flat.toml --state dead", 2, "--dead-letter");
-    refused("rowq redrive --config flat.toml", 2, "--dead-letter");
+    refused("rowq redrive --all --config flat.toml", 2, "--dead-letter");
     refused("rowq redrive --config flat.toml --dead-letter rowq_jobs", 2, "--dead-letter");
-    refused("rowq redrive --config flat.toml --dead-letter dead", 1, "there is no table dead");
+    refused(
+        "rowq redrive --all --config flat.toml --dead-letter dead", 1, "there is no table dead");
     refused("rowq work --exec true --config flat.toml --queue g", 2, "--queue");
     for (const std::string id :
          {"{ column = \"id\", generated = \"no\" }", "{ column = \"id\", genrated = true }"}) {

@@ -62,7 +62,7 @@ TEST_P(DeadJobs, are_listed_shown_and_redriven_without_options) {
     EXPECT_NE(output("rowq show 1").find("x?[2J"), std::string::npos);
     for (const std::string id : {"2", "1x"})
         EXPECT_NE(run("rowq show " + id).err.find("no job"), std::string::npos);
-    EXPECT_EQ(output("rowq redrive --queue other; rowq redrive"), "0 moved\n1 moved\n");
+    EXPECT_EQ(output("rowq redrive --queue other; rowq redrive --all"), "0 moved\n1 moved\n");
     EXPECT_EQ(listed("rowq show 1"), "1:due:1 ");
     const auto job = object("rowq show 1");
     EXPECT_EQ(job.at("errors").size(), 2U);
@@ -129,7 +129,7 @@ payload = "payload"
     EXPECT_EQ(listed(tasks + "ls"), "1:due:1 2:running:1 3:due:2 5:done:1 6:due:1 8:other:1 ");
     EXPECT_EQ(run(tasks + "show 9").status, 1);
     session().run("ALTER TABLE tasks DROP COLUMN made");
-    for (const char* command : {"ls", "stats", "show 1", "redrive", "purge --older-than 1h"})
+    for (const char* command : {"ls", "stats", "show 1", "redrive --all", "purge --older-than 1h"})
         EXPECT_NE(
             run(tasks + command).err.find("\"made\" for the role created_at"), std::string::npos);
 }

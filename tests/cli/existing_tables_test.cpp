@@ -96,7 +96,7 @@ protected:
         EXPECT_EQ(rows(t.dead_rows), 1);
         EXPECT_EQ(total("dead"), 1);
 
-        succeed("redrive " + t.redrive_options);
+        succeed("redrive --all " + t.redrive_options);
         EXPECT_EQ(rows("tasks WHERE " + t.is_new), 1);
         succeed(worker + " --drain --exec 'echo $(cat) >> runs'");
         EXPECT_EQ(runs("2"), 3);

@@ -51,7 +51,9 @@ TEST_P(JobActions, filters_select_the_jobs_to_change) {
         "rowq cancel --state scheduled --dry-run --json", 0,
         "{\"cancelled\":2,\"dry_run\":true}\n");
     expect("rowq cancel --state scheduled", 0, "2 cancelled\n");
-    expect("rowq redrive", 0, "0 moved\n", "skipped 2 cancelled jobs");
+    for (const std::string command : {"redrive", "redrive --limit 1", "cancel", "delete"})
+        expect("rowq " + command, 2, "", "no jobs are selected");
+    expect("rowq redrive --all", 0, "0 moved\n", "skipped 2 cancelled jobs");
     expect("rowq redrive 1", 0, "1 moved\n");
     expect(ids_of("--state cancelled"), 0, "3\n");
     expect("rowq delete --queue default --limit 2", 0, "2 deleted\n");
@@ -84,7 +86,7 @@ TEST_P(JobActions, dead_letters_need_no_destination) {
         run(work("--queue mail --drain --max-attempts 1 --dead-letter failed --exec false")).status,
         0);
     expect(R"(rowq stats --dead-letter failed --json | grep -c '"dead":2')", 0, "1\n");
-    expect("rowq redrive --dead-letter failed", 0, "1 moved\n", "--to");
+    expect("rowq redrive --all --dead-letter failed", 0, "1 moved\n", "--to");
     expect(ids_of("--queue mail"), 0, "1\n");
     expect("rowq purge --older-than 0s --state dead --dead-letter failed", 0, "1 deleted\n");
 }

@@ -24,7 +24,7 @@ ROWQ_CASES(Redrive, cross_section());
 TEST_P(Redrive, requeues_dead_letters_and_resets_attempts) {
     add_dead(3);
     session().run("UPDATE rowq_jobs SET retry_after = '2100-01-01 00:00:00.000000'");
-    const auto ended = run("rowq redrive --dead-letter failed --to again");
+    const auto ended = run("rowq redrive --all --dead-letter failed --to again");
     EXPECT_EQ(ended.status, 0) << ended.err;
     EXPECT_EQ(ended.out, "3 moved\n");
     EXPECT_EQ(ended.err, "");
@@ -36,8 +36,9 @@ TEST_P(Redrive, requeues_dead_letters_and_resets_attempts) {
     auto seen = lines("seen");
     std::ranges::sort(seen);
     EXPECT_EQ(seen, all);
-    EXPECT_EQ(run("rowq redrive --dead-letter failed --to again --json").out, "{\"moved\":3}\n");
-    EXPECT_EQ(run("rowq redrive --dead-letter failed --to again").out, "0 moved\n");
+    EXPECT_EQ(
+        run("rowq redrive --all --dead-letter failed --to again --json").out, "{\"moved\":3}\n");
+    EXPECT_EQ(run("rowq redrive --all --dead-letter failed --to again").out, "0 moved\n");
 }
 
 TEST_P(Redrive, respects_id_and_limit) {
@@ -46,7 +47,7 @@ TEST_P(Redrive, respects_id_and_limit) {
     EXPECT_EQ(
         session().column("SELECT payload FROM rowq_jobs WHERE queue = 'a' ORDER BY id"),
         (std::vector<std::string>{"2", "4"}));
-    EXPECT_EQ(run("rowq redrive --dead-letter failed --to b --limit 2").out, "2 moved\n");
+    EXPECT_EQ(run("rowq redrive --all --dead-letter failed --to b --limit 2").out, "2 moved\n");
     EXPECT_EQ(
         session().column("SELECT payload FROM rowq_jobs WHERE queue = 'b' ORDER BY id"),
         (std::vector<std::string>{"1", "3"}));
@@ -74,7 +75,7 @@ TEST_P(RedriveBesideWorkers, skips_running_jobs) {
         "exec " +
         work("--queue failed --exec 'echo $ROWQ_ID >>seen; until [ -e go ]; do sleep 0.01; done'"));
     ASSERT_TRUE(eventually_says("seen", 1));
-    const auto ended = run("rowq redrive --dead-letter failed --to again");
+    const auto ended = run("rowq redrive --all --dead-letter failed --to again");
     EXPECT_EQ(ended.out, "2 moved\n") << ended.err;
     EXPECT_EQ(session().column("SELECT id FROM rowq_jobs WHERE queue = 'failed'"), lines("seen"));
     std::ofstream(folder / "go") << "go";
@@ -128,7 +129,7 @@ TEST_P(Bulk, redrive_moves_rows_between_tables_without_a_queue_column) {
                   " ('2100-01-01 00:00:00.000000', 4, NULL, 'n', 'a'), (NULL, 4, NULL, NULL, 'b'),"
                   " (NULL, 4, '2100-01-01 00:00:00.000000', 'n', 'leased')");
     EXPECT_EQ(run(rowq + "redrive --dead-letter dead_letters 2").out, "1 moved\n");
-    const auto ended = run(rowq + "redrive --dead-letter dead_letters");
+    const auto ended = run(rowq + "redrive --all --dead-letter dead_letters");
     EXPECT_EQ(ended.out, "1 moved\n") << ended.err;
     EXPECT_EQ(
         session().column("SELECT payload FROM dead_letters"), std::vector<std::string>{"leased"});
@@ -144,7 +145,7 @@ TEST_P(Bulk, redrive_moves_nothing_where_an_id_is_taken) {
     create_flat("dead_letters");
     session().run("INSERT INTO flat (payload) VALUES ('here')");
     session().run("INSERT INTO dead_letters (payload) VALUES ('a'), ('b')");
-    const auto ended = run(rowq + "redrive --dead-letter dead_letters");
+    const auto ended = run(rowq + "redrive --all --dead-letter dead_letters");
     EXPECT_EQ(ended.status, 1);
     EXPECT_NE(ended.err.find("a job in dead_letters has the same unique key"), std::string::npos)
         << ended.err;
@@ -165,7 +166,7 @@ TEST_P(BulkOnPostgres, redrive_loses_no_row_that_a_trigger_keeps_out) {
         "$$BEGIN IF new.payload = 'b' THEN RETURN NULL; END IF; RETURN new; END$$;"
         "CREATE TRIGGER keep_out BEFORE INSERT ON flat FOR EACH ROW EXECUTE FUNCTION keep_out()");
     session().run("INSERT INTO dead_letters (payload) VALUES ('a'), ('b')");
-    const auto ended = run(rowq + "redrive --dead-letter dead_letters");
+    const auto ended = run(rowq + "redrive --all --dead-letter dead_letters");
     EXPECT_EQ(ended.status, 1);
     EXPECT_NE(ended.err.find("none were moved"), std::string::npos) << ended.err;
     EXPECT_EQ(session().number("SELECT count(*) FROM dead_letters"), 2);

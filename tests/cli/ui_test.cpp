@@ -301,12 +301,15 @@ TEST_P(UiAccess, invalid_arguments_change_nothing) {
           "/history?since=x", "/history?outcome=x", "/history?cursor=%21"})
         EXPECT_EQ(get(target, 400).at("code"), "invalid_request");
     for (const auto* body :
-         {"", "{", "[]", "{}", R"({"filter": {}})", R"({"filter": {"ids": []}})",
-          R"({"filter": {"ids": [1]}})", R"({"filter": {"queu": "a"}})",
-          R"({"filter": {"queue": null}})", R"({"filter": {"search": ""}})",
-          R"({"filter": {"state": "due"}, "dryrun": true})",
+         {"", "{", "[]", "{}", R"({"filter": {}})", R"({"filter": {"ids": [1]}})",
+          R"({"filter": {"queu": "a"}})", R"({"filter": {"queue": null}})",
+          R"({"filter": {"search": ""}})", R"({"filter": {"state": "due"}, "dryrun": true})",
           R"({"filter": {"state": "due"}, "limit": 18446744073709551615})"})
         EXPECT_EQ(post("/jobs/delete", body, 400).at("code"), "invalid_request");
+    for (const auto* target : {"/jobs/delete", "/jobs/cancel", "/jobs/redrive", "/jobs/retry"}) {
+        post(target, R"({"filter": {}})", 400);
+        EXPECT_EQ(post(target, R"({"filter": {"ids": []}})", 200).at("count"), 0) << target;
+    }
     post("/jobs/delete?dry_run=true", R"({"filter": {"state": "due"}})", 400);
     post(
         "/pause", R"({"queue": )" + std::string(100'000, '[') + std::string(100'000, ']') + "}",

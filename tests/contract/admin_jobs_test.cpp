@@ -111,8 +111,9 @@ protected:
 
     // Compares every state and queue, read in small pages, with a listing by id.
     static void expect_consistent_pages(const Admin& admin, int rows) {
-        JobFilter by_id;
-        for (std::int64_t id = 1; id <= rows; ++id) by_id.ids.emplace_back(id);
+        std::vector<Id> ids;
+        for (std::int64_t id = 1; id <= rows; ++id) ids.emplace_back(id);
+        const JobFilter by_id{.ids = ids};
         const auto all = all_pages(admin, by_id, 150);
         for (const std::string state :
              {"", "due", "scheduled", "retrying", "running", "done", "dead", "cancelled",
@@ -170,7 +171,7 @@ TEST_P(AdminJobs, each_job_has_one_state) {
     EXPECT_EQ(listed(bare, {JobState::due}), listed(bare, {}));
     EXPECT_TRUE(is_rejected([&] { static_cast<void>(bare.list({{.queue = "q"}})); }));
     EXPECT_TRUE(is_rejected([&] { bare.retry_now({}); }));
-    EXPECT_TRUE(is_rejected([&] { bare.redrive(); }));
+    EXPECT_TRUE(is_rejected([&] { bare.redrive({.all = true}); }));
 }
 
 TEST_P(AdminJobs, pages_are_complete_with_any_index) {
@@ -255,6 +256,32 @@ TEST_P(AdminJobs, are_found_by_error_and_text) {
     EXPECT_EQ(jobs.show(1).value().job.errors.size(), 2U);
 }
 
+TEST_P(AdminJobs, an_empty_list_of_ids_selects_nothing_and_no_filter_is_refused) {
+    create_work();
+    generate(
+        3, "queue, due, failed",
+        fmt::format("'q', {}, {}", time_if("i = 1", far_ahead), time_if("i = 3", long_ago)));
+    const Admin jobs = admin(work());
+    const auto before = counted(jobs);
+    const std::vector<Id> selected;
+    EXPECT_EQ(listed(jobs, {.ids = selected}), "");
+    EXPECT_EQ(jobs.error_groups({.ids = selected}).size(), 0U);
+    EXPECT_EQ(jobs.retry_now({.state = JobState::scheduled, .ids = selected}), 0);
+    EXPECT_EQ(jobs.move({.ids = selected}, "r"), 0);
+    EXPECT_EQ(jobs.purge(0s, {.state = JobState::dead, .ids = selected}), 0);
+    EXPECT_EQ(jobs.redrive({.ids = selected}), 0);
+    EXPECT_EQ(jobs.cancel_all({.queue = "q", .ids = selected}), 0);
+    EXPECT_EQ(jobs.delete_all({.ids = selected}), 0);
+    EXPECT_EQ(jobs.delete_all({.ids = {}}), 0);
+    EXPECT_TRUE(is_rejected([&] { jobs.erase({.ids = selected, .search = "x"}); }));
+    EXPECT_NO_THROW(EXPECT_EQ(jobs.erase({.ids = selected}).erased.size(), 0U));
+
+    EXPECT_TRUE(is_rejected([&] { jobs.redrive({}); }));
+    EXPECT_TRUE(is_rejected([&] { jobs.cancel_all({}); }));
+    EXPECT_TRUE(is_rejected([&] { jobs.delete_all({}, {.limit = 1}); }));
+    EXPECT_EQ(counted(jobs), before);
+}
+
 TEST_P(AdminJobs, bulk_actions_change_only_the_selected_jobs) {
     create_work();
     generate(
@@ -278,7 +305,7 @@ TEST_P(AdminJobs, bulk_actions_change_only_the_selected_jobs) {
     EXPECT_EQ(jobs.cancel_all({.queue = "q"}), 4);
     EXPECT_EQ(listed(jobs, {JobState::cancelled}), "1 3 4 5");
     EXPECT_EQ(jobs.purge(1h, {.state = JobState::dead, .ids = {1, 8}}), 1);
-    EXPECT_EQ(jobs.redrive(), 1) << "cancelled jobs stay cancelled";
+    EXPECT_EQ(jobs.redrive({.all = true}), 1) << "cancelled jobs stay cancelled";
     EXPECT_EQ(jobs.redrive({.ids = {1}}, {}, "r"), 1);
     EXPECT_EQ(jobs.redrive({JobState::cancelled}, {.limit = 1}), 1);
     EXPECT_EQ(counted(jobs), "q 2/0/1/0/0, r 1/1/0/0/0");
@@ -286,7 +313,7 @@ TEST_P(AdminJobs, bulk_actions_change_only_the_selected_jobs) {
     EXPECT_TRUE(is_rejected([&] { jobs.retry_now({JobState::dead}); }));
     EXPECT_TRUE(is_rejected([&] { jobs.delete_all({JobState::running}); }));
     EXPECT_EQ(jobs.delete_all({JobState::cancelled}), 2);
-    EXPECT_EQ(jobs.delete_all({}), 4);
+    EXPECT_EQ(jobs.delete_all({.all = true}), 4);
     EXPECT_EQ(listed(jobs, {}), "6");
 }
 
@@ -300,12 +327,12 @@ TEST_P(AdminJobs, dead_letters_return_to_the_queue_that_they_left) {
     EXPECT_EQ(
         jobs.delete_all({.fingerprint = error_fingerprint("", "boom")}, {.dry_run = true}), 3);
     EXPECT_EQ(jobs.show(1).value().job.attempt, 3);
-    EXPECT_EQ(jobs.cancel_all({}, {.dry_run = true}), 1);
+    EXPECT_EQ(jobs.cancel_all({.all = true}, {.dry_run = true}), 1);
     EXPECT_EQ(jobs.purge(1h, {.state = JobState::dead, .ids = {3, 4}}), 1);
-    EXPECT_EQ(jobs.redrive(), 2);
+    EXPECT_EQ(jobs.redrive({.all = true}), 2);
     EXPECT_EQ(counted(jobs), "a 2/0/0/0/0, b 1/0/0/0/0, failed 0/0/0/0/1");
-    EXPECT_TRUE(is_rejected([&] { jobs.redrive({}, {}, "failed"); }));
-    EXPECT_EQ(jobs.redrive({}, {}, "b"), 1);
+    EXPECT_TRUE(is_rejected([&] { jobs.redrive({.all = true}, {}, "failed"); }));
+    EXPECT_EQ(jobs.redrive({.all = true}, {}, "b"), 1);
     EXPECT_EQ(listed(jobs, {.queue = "b"}), "2 3");
 }
 
@@ -424,7 +451,7 @@ TEST_P(AdminJobs, large_counts_are_labelled_and_small_ones_stay_exact) {
     EXPECT_EQ(all_pages(jobs, {JobState::due}, 1'000).size(), 597U);
     EXPECT_EQ(listed(jobs, {JobState::running}), "1 2 3");
     EXPECT_EQ(jobs.retry_now({JobState::scheduled, "small"}), 39);
-    EXPECT_EQ(jobs.redrive({}, {.limit = 7}), 7);
+    EXPECT_EQ(jobs.redrive({.all = true}, {.limit = 7}), 7);
     EXPECT_EQ(listed(jobs, {JobState::dead}), "36234");
     session().run("UPDATE work SET id = 1000000000 WHERE id = 40000"); // spoils the sample
     EXPECT_EQ(to_string(jobs.stats().queues.at(0).scheduled), "10000+");
@@ -531,7 +558,7 @@ TEST_P(AdminBesideWorkers, shows_running_jobs_and_leaves_them_alone) {
     EXPECT_EQ(listed(jobs, {JobState::due}), "2");
     EXPECT_EQ(jobs.show(1).value().job.attempt, 1);
     EXPECT_EQ(jobs.move({.queue = "q"}, "later"), 0);
-    EXPECT_EQ(jobs.cancel_all({}), 1);
+    EXPECT_EQ(jobs.cancel_all({.all = true}), 1);
     EXPECT_EQ(jobs.delete_all({.ids = {1, 2}}), 1);
     EXPECT_EQ(counted(jobs), "idle 0/0/0/0/0, later 0/0/0/0/0, q 0/0/1/0/0");
     gate.open();

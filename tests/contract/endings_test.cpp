@@ -182,7 +182,7 @@ TEST_P(StoredDeadLetters, are_known_to_all_readers_after_their_workers_have_gone
         expect_dead(ids);
     }
     EXPECT_EQ(admin().error_groups().size(), 1U);
-    EXPECT_EQ(admin().redrive({}), 2);
+    EXPECT_EQ(admin().redrive({.all = true}), 2);
     EXPECT_EQ(rows("jobs WHERE queue = 'q'"), 2);
 }
 

@@ -188,8 +188,8 @@ TEST_P(Operating, bulk_actions_skip_a_running_job_that_no_heartbeat_reports) {
     worker.start();
     ASSERT_TRUE(eventually_reported(Event::Type::started));
     for (const int id : {2, 3}) add({.id = id, .queue = "other", .account = "shared"});
-    EXPECT_EQ(admin().cancel_all({}), 2);
-    EXPECT_EQ(admin().delete_all({}), 2);
+    EXPECT_EQ(admin().cancel_all({.all = true}), 2);
+    EXPECT_EQ(admin().delete_all({.all = true}), 2);
     EXPECT_EQ(count("id = 1 AND failed_at IS NULL"), 1);
 }
 
@@ -945,8 +945,9 @@ TEST_P(DeadLetterNames, must_differ_from_the_queue_as_its_column_compares_them) 
         EXPECT_EQ(start(column.other).text(), "accepted") << column.type;
         session().run("DELETE FROM rowq_dead_letters"); // the two queues now swap their roles
         const Admin operator_of(console(), tasks, {"cafe"});
-        EXPECT_TRUE(error_of([&] { operator_of.redrive({}, {}, column.same); })) << column.type;
-        EXPECT_EQ(operator_of.redrive({}, {}, column.other), 0) << column.type;
+        EXPECT_TRUE(error_of([&] { operator_of.redrive({.all = true}, {}, column.same); }))
+            << column.type;
+        EXPECT_EQ(operator_of.redrive({.all = true}, {}, column.other), 0) << column.type;
     }
 }
 

@@ -283,7 +283,7 @@ TEST_P(PartitionUpkeep, purge_and_redrive_spare_other_rows_with_the_same_id) {
     Broker inspector = broker();
     const Admin admin(inspector, with_status());
     EXPECT_EQ(admin.purge({}), 1);
-    EXPECT_EQ(admin.redrive(), 1);
+    EXPECT_EQ(admin.redrive({.all = true}), 1);
     EXPECT_EQ(session().rows("SELECT status FROM jobs ORDER BY 1"), (Rows{{"0"}, {"1"}}));
 }
 

@@ -358,7 +358,8 @@ TEST_P(Shards, transactions_dead_letters_and_batches_work) {
     EXPECT_EQ(count("queue = 'dead'"), 9);
     EXPECT_EQ(followed, 11U);
     EXPECT_EQ(session().number("SELECT count(*) FROM ledger"), 11);
-    EXPECT_EQ(Admin(broker, jobs(), {.dead_letter = "dead"}).redrive({}, {}, "later"), 9);
+    EXPECT_EQ(
+        Admin(broker, jobs(), {.dead_letter = "dead"}).redrive({.all = true}, {}, "later"), 9);
 }
 
 TEST_P(Shards, keys_run_within_their_limit) {

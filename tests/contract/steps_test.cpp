@@ -367,12 +367,12 @@ TEST_P(DurableSteps, that_died_of_a_child_or_a_timeout_need_only_a_redrive) {
     });
     EXPECT_EQ(value_of(1), "dead: declined");
     broken = false;
-    admin().redrive();
+    admin().redrive({.all = true});
     EXPECT_EQ(value_of(1), "dead: unpaid");
     client->send_event("paid");
     EXPECT_PRED_FORMAT2(
         testing::IsNotSubstring, "--from-step", admin().explain(1).reasons.at(0).fix);
-    admin().redrive();
+    admin().redrive({.all = true});
     EXPECT_EQ(fate(), done);
 }
 
@@ -422,7 +422,7 @@ TEST_P(DurableSteps, in_parallel_are_stored_and_retried_one_by_one) {
     });
     EXPECT_EQ(value_of(1), "dead: step \"book/b\" failed: declined");
     EXPECT_EQ(journal(), "book/a:done book/b:failed book/c:done");
-    admin().redrive();
+    admin().redrive({.all = true});
     EXPECT_EQ(fate(), done);
     EXPECT_EQ((std::array{note("a"), note("b"), note("c")}), (std::array{1, 4, 2}));
 }
@@ -558,7 +558,7 @@ TEST_P(DurableStepsOnLeases, do_not_spin_on_an_event) {
         while (flow.wait_for_event("review") != "approved") step(flow, "mail");
     });
     EXPECT_PRED_FORMAT2(testing::IsSubstring, "use a signal", value_of(push("x")));
-    admin().redrive();
+    admin().redrive({.all = true});
     EXPECT_EQ(fate(), dead);
     EXPECT_EQ(trace(), "mail");
 }
@@ -576,7 +576,7 @@ TEST_P(DurableSteps, renew_the_attempts_of_their_job) {
     });
     EXPECT_EQ(fate(), dead);
     EXPECT_EQ(trace(), "z z");
-    admin().redrive();
+    admin().redrive({.all = true});
     EXPECT_EQ(fate(), dead);
     EXPECT_EQ(note("z"), 5);
 }
@@ -592,7 +592,7 @@ TEST_P(DurableSteps, are_retried_like_their_job_and_a_redrive_tries_the_last_one
     EXPECT_EQ(count("attempt <= 2"), 1) << "those were not attempts of the job";
     EXPECT_PRED_FORMAT2(
         testing::IsNotSubstring, "--from-step", admin().explain(1).reasons.at(0).fix);
-    admin().redrive();
+    admin().redrive({.all = true});
     EXPECT_EQ(fate(), done);
     EXPECT_EQ(trace(), "a a a b b b b b");
 }
@@ -698,7 +698,7 @@ TEST_P(DurableStepsOnLeases, lose_nothing_if_a_change_is_declared_late) {
         run(release(forgetful));
         EXPECT_PRED_FORMAT2(testing::IsSubstring, "the journal has step \"fax\"", value_of(1));
         workers.reset();
-        admin().redrive();
+        admin().redrive({.all = true});
     }
     run(release(4));
     EXPECT_EQ(fate(), done);

@@ -132,7 +132,7 @@ TEST_P(StrictFifo, a_head_that_dies_runs_first_after_a_redrive) {
         EXPECT_EQ(drain(3), "111");
         EXPECT_TRUE(recorder->has_said(Event::Type::warning, "\"a\" is blocked by dead job"));
         Broker inspector = broker();
-        EXPECT_EQ(Admin(inspector, events()).redrive(), 1);
+        EXPECT_EQ(Admin(inspector, events()).redrive({.all = true}), 1);
         EXPECT_EQ(drain(), "123");
     });
 }

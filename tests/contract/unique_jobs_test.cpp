@@ -308,7 +308,7 @@ TEST_P(UniqueJobs, replace_during_a_run_removes_the_job_once_it_has_failed) {
 TEST_P(UniqueJobs, redriven_jobs_of_a_key_run_in_the_order_of_their_pushes) {
     insert_range(session(), 1, 6);
     session().run("UPDATE jobs SET unique_key = 'key', failed_at = retry_after");
-    EXPECT_EQ(Admin(*pushing, jobs()).redrive(), 6);
+    EXPECT_EQ(Admin(*pushing, jobs()).redrive({.all = true}), 6);
     EXPECT_EQ(drain(jobs()), (Texts{"1", "2", "3", "4", "5", "6"}));
 }
 
@@ -573,7 +573,7 @@ TEST_P(UniqueKeys, a_dead_letter_frees_the_key_and_redriven_jobs_take_turns) {
         worker.run();
     }
     const Admin admin(*pushing, jobs(), {.dead_letter = "dead"});
-    EXPECT_EQ(admin.redrive({}, {}, "q"), 2);
+    EXPECT_EQ(admin.redrive({.all = true}, {}, "q"), 2);
     EXPECT_EQ(count("queue = 'q' AND unique_slot > 1"), 2);
     EXPECT_EQ(drain(jobs()).size(), 2U);
 }

@@ -309,7 +309,7 @@ TEST_P(WorkflowSafeguards, a_redrive_repeats_no_failed_step_after_an_unstored_co
     fail_step(Workflow(job).begin_step("charge"));
     EXPECT_THROW(step(job, "release", std::string(max_value_bytes + 1, 'x')), JobFailure);
     job.settle(ack());
-    admin().redrive();
+    admin().redrive({.all = true});
     EXPECT_THROW(step(take(), "charge"), StepFailed);
 }
 
@@ -489,7 +489,7 @@ TEST_P(WorkflowSafeguards, the_steps_and_progress_of_an_earlier_job_with_the_id_
     workers->start();
     ASSERT_EQ(client->result(1, soon).state, dead);
     workers.reset();
-    admin().redrive();
+    admin().redrive({.all = true});
     auto job = take();
     step(job, "new");
     job.settle(dead_letter());
@@ -502,7 +502,7 @@ TEST_P(WorkflowSafeguards, progress_before_a_redrive_renews_no_attempt_after_it)
     auto first = take(2);
     step(first, "a");
     first.settle(dead_letter());
-    admin().redrive();
+    admin().redrive({.all = true});
     for (int attempt = 1; attempt <= 2; ++attempt) {
         auto job = take(2);
         step(job, "a");

@@ -184,7 +184,7 @@ class DelayedJob(SharedTable):
         self.assertEqual(self.sql(query), [row])
         self.assertEqual(self.column("attempts"), [len(runs)])
         self.assertTrue(self.column("last_error")[0])
-        self.rowq("redrive")
+        self.rowq("redrive", "--all")
         self.assertEqual(self.sql("SELECT locked_at, locked_by FROM delayed_jobs"), [[None, None]])
         self.framework_works_until(lambda: len(self.runs()) > len(runs))
         self.assert_finished(*runs, ("a", "framework", 1))

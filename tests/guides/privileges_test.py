@@ -38,7 +38,7 @@ class Privileges:
             self.rowq("viewer", *command.split())
 
         self.rowq("operator", "delete", "2", "--timeout", "60s")
-        self.rowq("operator", "redrive", "--to", "elsewhere")
+        self.rowq("operator", "redrive", "--all", "--to", "elsewhere")
         self.rowq("operator", "delete", "1")
         self.rowq("operator", "schedule", "add", "tick", "--every", "1s", "echo scheduled")
         self.assertEqual(worker.stdout.readline(), "scheduled\n")

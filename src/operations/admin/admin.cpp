@@ -142,17 +142,20 @@ public:
           options_(options),
           tables_(source.open()),
           filter_{.state = filter.state},
+          is_unfiltered_(
+              !filter.all && !filter.state && !filter.queue && filter.ids.is_any() &&
+              !filter.error && !filter.search && !filter.kind && !filter.fingerprint),
           inputs_{.now = tables_.target().now, .due_at = tables_.target().now} {
         if (options.limit && *options.limit < 0)
             throw tables_.invalid("the limit must not be negative");
         // An unset variable in a script must not select nearly every job.
-        if (!filter.state && filter.ids.empty() &&
+        if (!filter.state && filter.ids.is_any() &&
             (filter.error == "" || filter.queue == "" || filter.search == "" || filter.kind == ""))
             throw tables_.invalid(
                 "an empty error, queue, kind or search needs a state or ids as well");
         if (auto checked = tables_.checked(filter)) {
             filter_ = std::move(*checked);
-            ids_ = std::exchange(filter_.ids, {});
+            ids_ = std::exchange(filter_.ids, JobIds::any()).list();
         }
     }
 
@@ -172,6 +175,7 @@ public:
     }
 
     std::int64_t cancel() {
+        require_filter("cancel");
         require_state(Event::cancel, "cancelled in bulk");
         const Target& target = tables_.target();
         const auto failure = query::failure_record(
@@ -193,6 +197,7 @@ public:
     }
 
     std::int64_t remove() {
+        require_filter("delete");
         if (filter_.state == JobState::running)
             throw tables_.invalid("running jobs cannot be deleted in bulk: delete them one by one");
         return run(Event::remove, [&](const sql::JobView& view) {
@@ -201,6 +206,7 @@ public:
     }
 
     std::int64_t redrive(const std::optional<std::string>& to) try {
+        require_filter("redrive");
         require_state(Event::redrive, "redriven");
         select_by_default(JobState::dead);
         require_dead_jobs();
@@ -259,6 +265,13 @@ public:
 private:
     using Event = lifecycle::Event;
 
+    void require_filter(std::string_view action) const {
+        if (!is_unfiltered_) return;
+        throw tables_.invalid(fmt::format(
+            "the filter has no condition: set one, or pass {{.all = true}} to {} all jobs",
+            action));
+    }
+
     void require_state(Event event, std::string_view action) const {
         const auto states = lifecycle::unclaimed_states_for(event);
         if (!filter_.state || std::ranges::count(states, *filter_.state) > 0) return;
@@ -306,8 +319,9 @@ private:
     const Source& source_;
     const BulkOptions& options_;
     JobTables tables_;
-    JobFilter filter_;                   // without its ids
-    std::optional<std::vector<Id>> ids_; // empty: the filter names only impossible ids
+    JobFilter filter_; // without its ids
+    bool is_unfiltered_;
+    std::optional<std::vector<Id>> ids_; // std::nullopt: no job can match; no ids: any id does
     query::Inputs inputs_;
 };
 
@@ -397,7 +411,8 @@ private:
             workflow::Names jobs;
             for (const auto& owner : some) jobs.push_back(sql::owner::subject(owner));
             const auto count =
-                BulkActions(source_, {.ids = {jobs.begin(), jobs.end()}}, {}).cancel();
+                BulkActions(source_, {.ids = std::vector<Id>(jobs.begin(), jobs.end())}, {})
+                    .cancel();
             result_.cancelled += count;
             if (count == std::ssize(jobs)) continue;
             for (const auto& [owner, promise] :

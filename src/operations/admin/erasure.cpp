@@ -143,7 +143,7 @@ public:
         : tables_(source.open()), query_(std::move(query)) {
         check_query();
         check_dead_letters();
-        query_.ids = tables_.checked({.ids = query_.ids}).value_or(JobFilter()).ids;
+        query_.ids = tables_.checked({.ids = query_.ids}).value_or(JobFilter{.ids = {}}).ids;
         control::Schema schema(target_.database, target_.table.name());
         if (schema.locate(sql::history_table) != control::TableAccess::missing)
             traces_.emplace(target_, schema.statements());
@@ -157,7 +157,9 @@ public:
         for (const auto& view : tables_.views()) {
             erase_rows(view);
             // An id names one job. A dead-letter table or the history may have an earlier one under it.
-            std::erase_if(query_.ids, [&](const Id& id) { return found_rows_.contains(id); });
+            auto left = query_.ids.list();
+            if (std::erase_if(left, [&](const Id& id) { return found_rows_.contains(id); }) > 0)
+                query_.ids = std::move(left);
         }
         if (traces_) erase_past_jobs();
         report_.erased.assign(erased_.begin(), erased_.end());
@@ -171,7 +173,7 @@ private:
     void check_query() const {
         const auto& table = target_.table;
         const std::array given{
-            !query_.ids.empty(), query_.key.has_value(), query_.search.has_value()};
+            !query_.ids.is_any(), query_.key.has_value(), query_.search.has_value()};
         if (std::ranges::count(given, true) != 1)
             throw tables_.invalid(
                 "name the jobs to erase in one way: by ids, by a key or by a search");
@@ -258,7 +260,7 @@ private:
     // Includes the jobs whose rows were found, because a worker may have deleted such a row first.
     void erase_past_jobs() {
         std::set<std::pair<Id, std::string>> found(found_rows_.begin(), found_rows_.end());
-        for (const auto& id : query_.ids) {
+        for (const auto& id : query_.ids.list()) {
             const auto runs = read_history(target_, {.filter = {.job = id}, .limit = 1}).runs;
             found.emplace(id, runs.empty() ? "" : runs.front().incarnation);
         }

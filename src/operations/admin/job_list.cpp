@@ -90,8 +90,8 @@ struct ListStep {
 std::vector<ListStep> list_steps(const JobTables& tables, const JobFilter& filter) {
     std::vector<ListStep> steps;
     for (const auto& view : tables.views()) {
-        if (!filter.ids.empty()) {
-            steps.push_back({&view, {}, filter.ids});
+        if (!filter.ids.is_any()) {
+            steps.push_back({&view, {}, filter.ids.list()});
             continue;
         }
         std::vector<Id> reported;
@@ -244,25 +244,26 @@ private:
         if (first == step.ids.end()) return true;
         const auto last = first + std::min<std::ptrdiff_t>(step.ids.end() - first, min_rows);
         JobFilter some = filter_;
-        some.ids.assign(first, last);
+        some.ids = std::vector(first, last);
         const auto after = [&](const Id& id) { return PageCursor{position.step, {id.to_value()}}; };
         auto jobs = read_job_infos(tables_, *step.view, some, 0);
         keep_error_group(*step.view, jobs, [](const auto& job) { return job.second.id; });
         for (const auto& [id, job] : jobs) found_.push_back({after(id), id, job.state});
-        stretch_.passed_rows += std::ssize(some.ids) - std::ssize(jobs);
-        position = after(some.ids.back());
+        stretch_.passed_rows += std::ssize(some.ids.list()) - std::ssize(jobs);
+        position = after(some.ids.list().back());
         return last == step.ids.end();
     }
 
     // Leaves out the jobs that no longer match.
     void add_jobs(std::size_t step, std::vector<JobInfo>& jobs) const {
-        JobFilter filter = filter_;
-        filter.ids.clear();
+        std::vector<Id> ids;
         for (const auto& each : found_) {
-            if (each.position.step == step && each.id) filter.ids.push_back(*each.id);
+            if (each.position.step == step && each.id) ids.push_back(*each.id);
         }
+        JobFilter filter = filter_;
+        filter.ids = ids;
         std::multimap<Id, JobInfo> infos;
-        if (!filter.ids.empty())
+        if (!ids.empty())
             infos = read_job_infos(tables_, *steps_[step].view, filter, query_.payload_bytes);
         for (const auto& each : found_) {
             if (each.position.step != step) continue;
@@ -317,8 +318,8 @@ std::optional<JobDetails> find_job(const JobTables& tables, const Id& id) {
     const auto filter = tables.checked({.ids = {id}});
     if (!filter) return std::nullopt;
     for (const auto& view : tables.views()) {
-        const auto statement =
-            sql::select_jobs(tables.narrowed_to(filter->ids.front(), view), *filter, 0, true);
+        const auto statement = sql::select_jobs(
+            tables.narrowed_to(filter->ids.list().front(), view), *filter, 0, true);
         auto result = tables.read(statement);
         if (result.rows() == 0) continue;
         JobDetails details{read_job_info(tables, view, statement, result.row(0)), {}};

@@ -145,13 +145,13 @@ std::optional<JobFilter> JobTables::checked(JobFilter filter) const {
          filter.fingerprint->find_first_not_of("0123456789abcdef") != std::string::npos))
         throw invalid("a fingerprint has 16 hexadecimal digits: copy it from an error group");
     if (filter.search == "") filter.search.reset();
-    if (filter.ids.empty()) return filter;
+    if (filter.ids.is_any()) return filter;
     std::set<Id> ids;
-    for (const auto& id : filter.ids) {
+    for (const auto& id : filter.ids.list()) {
         if (auto canonical = canonical_id(target_, id)) ids.insert(std::move(*canonical));
     }
     if (ids.empty()) return std::nullopt;
-    filter.ids.assign(ids.begin(), ids.end());
+    filter.ids = std::vector(ids.begin(), ids.end());
     return filter;
 }
 

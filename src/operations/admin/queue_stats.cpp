@@ -455,7 +455,8 @@ void add_ended_waits(const JobTables& tables, JobCounts& counts, bool exact) try
     }
     workflow::for_each_page(ids, [&](std::span<const Id> page) {
         for (const auto& [id, job] : read_job_infos(
-                 tables, tables.views().front(), {.ids = {page.begin(), page.end()}}, 0)) {
+                 tables, tables.views().front(), {.ids = std::vector<Id>(page.begin(), page.end())},
+                 0)) {
             if (job.state != JobState::waiting) continue;
             auto& queue = counts.queues[job.queue];
             count_as_due(queue, ended_at[id], accuracy);

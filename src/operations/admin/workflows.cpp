@@ -232,7 +232,7 @@ void WorkflowReader::load(const workflow::Names& owners) {
         if (shown.type == WorkflowNode::Type::job) ids.emplace_back(shown.name);
     }
     std::map<std::string, JobInfo> jobs;
-    if (const auto filter = ids.empty() ? std::nullopt : tables_.checked({.ids = ids})) {
+    if (const auto filter = tables_.checked({.ids = ids})) {
         for (auto& [id, job] : read_job_infos(tables_, tables_.views().front(), *filter, 0))
             jobs[sql::owner::of(sql::owner::job, rowq::to_string(id))] = std::move(job);
     }

@@ -706,8 +706,8 @@ std::optional<JobInfo> find_job_summary(const JobTables& tables, const Id& id) {
     const auto filter = tables.checked({.ids = {id}});
     if (!filter) return std::nullopt;
     for (const auto& view : tables.views()) {
-        auto jobs =
-            read_job_infos(tables, tables.narrowed_to(filter->ids.front(), view), *filter, 0);
+        auto jobs = read_job_infos(
+            tables, tables.narrowed_to(filter->ids.list().front(), view), *filter, 0);
         if (!jobs.empty()) return std::move(jobs.begin()->second);
     }
     return std::nullopt;

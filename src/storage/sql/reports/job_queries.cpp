@@ -99,12 +99,12 @@ Statement select_jobs(
     }
     // IS TRUE keeps this a lookup by id.
     JobFilter others = filter;
-    others.ids.clear();
+    others.ids = JobIds::any();
     const Sql condition = matches_filter(view, others);
     return t.statement(
         "SELECT " + separated(columns, ", ") + " FROM " + t.name +
         where(
-            {t.in_shard, id_among(t, filter.ids),
+            {t.in_shard, id_among(t, filter.ids.list()),
              condition.empty() ? "" : "(" + condition + ") IS TRUE"}));
 }
 

@@ -305,7 +305,7 @@ Sql is_dead_letter_row(const JobView& view) {
 Sql matches_filter(const JobView& view, const JobFilter& filter) {
     const TableSql& t = view.t;
     std::vector<Sql> conditions{passes_filter(t)};
-    if (!filter.ids.empty()) conditions.push_back(id_among(t, filter.ids));
+    if (!filter.ids.is_any()) conditions.push_back(id_among(t, filter.ids.list()));
     if (filter.queue) conditions.push_back(queue_of_job(t) + " = " + Sql::value(*filter.queue));
     if (filter.state) conditions.push_back(has_job_state(view, *filter.state));
     if (filter.fingerprint && !filter.state)
@@ -326,7 +326,7 @@ Sql matches_erasure(const TableSql& t, const EraseQuery& query) {
         return t.dialect.contains_in_any_case(
             has_binary_payload(t) ? payload : t.dialect.bytes_of(payload), *query.search);
     }
-    if (!query.key) return id_among(t, query.ids);
+    if (!query.key) return id_among(t, query.ids.list());
     const auto is_key = [&](Role role) {
         if (!t.has(role)) return Sql();
         return t.dialect.exact_text(t.as_text(t.column(role))) + " = " +

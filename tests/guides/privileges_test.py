@@ -62,6 +62,29 @@ class Privileges:
         self.assertNotIn("workflow", self.rowq_json("viewer", "show", "2")[0])
         self.assertIn("cannot be read", self.rowq("viewer", "explain", "2").stdout)
 
+    def test_a_publisher_cannot_choose_an_id(self):
+        self.rowq("operator", "push", "genuine", "--result")
+        self.rowq("worker", "work", "--exec", "cat", "--drain")
+        with self.assertRaisesRegex(Exception, "denied"):
+            self.sql("INSERT INTO rowq_jobs (id, payload) VALUES (1, 'forged')", self.urls["publisher"])
+        self.assertEqual(self.rowq("viewer", "result", "1").stdout.strip(), "genuine")
+
+    def test_a_publisher_can_set_every_option(self):
+        self.rowq("publisher", "push", "x", "--queue", "q", "--kind", "k", "--partition-key", "p",
+                  "--priority", "3", "--delay", "1h", "--header", "a=b")
+        lines = support.run(support.ROWQ, "--db", self.urls["publisher"], "push", "--lines", "-", input="y\nz\n")
+        self.assertEqual(lines.stdout.split(), ["2", "3"])
+        # The further grants are those of "What needs more".
+        for table in "jobs", "cancel_requests", "tables":
+            self.sql(f"GRANT SELECT ON rowq_{table} TO {self.name}_publisher")
+        for table in "promises", "waits", "wakeups":
+            self.sql(f"GRANT SELECT, INSERT, UPDATE, DELETE ON rowq_{table} TO {self.name}_publisher")
+        self.rowq("publisher", "push", "x", "--result", "--job-group", "g", "--expires", "1h")
+        self.sql(f"GRANT UPDATE, DELETE ON rowq_jobs TO {self.name}_publisher")
+        self.rowq("publisher", "push", "x", "--after", "4")
+        for policy in "keep", "keep", "replace", "follow":
+            self.rowq("publisher", "push", "x", "--unique-key", "key", "--on-conflict", policy)
+
     def test_roles_are_limited(self):
         self.rowq("publisher", "push", "secret")
         self.assert_refused("publisher", "show", "1")

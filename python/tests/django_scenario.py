@@ -8,6 +8,7 @@ from datetime import timedelta
 import pytest
 from asgiref.sync import async_to_sync, sync_to_async
 from django.contrib.auth.models import User
+from django.core.cache import caches
 from django.db import connection, transaction
 from django.utils import timezone
 from shop.tasks import sign_up, task, welcome
@@ -139,6 +140,35 @@ def exceed_the_pool():
     connection.close()
     drain(get_app(), workers=all_running.parties)
     assert get_app().jobs.list() == []
+
+
+used_caches = []
+
+
+@task
+def use_the_cache(together=False):
+    used_caches.append(caches["default"])
+    if together:
+        all_running.wait(SOON / 3)
+
+
+@task
+async def use_the_cache_async():
+    used_caches.append(caches["default"])
+
+
+def reuse_cache_clients():
+    at_start = caches["default"]
+    for one in [use_the_cache, use_the_cache_async] * 10:
+        one.enqueue()
+    drain(get_app(), workers=1)
+    assert len(used_caches) == 20
+    assert len(set(used_caches)) <= 2  # a hook may run beside the next task
+    used_caches.clear()
+    for _ in range(all_running.parties):
+        use_the_cache.enqueue(together=True)
+    drain(get_app(), workers=all_running.parties)
+    assert len(set(used_caches) - {at_start}) == all_running.parties
 
 
 def use_two_backends():

@@ -131,6 +131,10 @@ def test_a_pool_that_is_smaller_than_the_number_of_workers():
     play("exceed_the_pool")
 
 
+def test_tasks_reuse_cache_clients_but_never_share_one():
+    play("reuse_cache_clients")
+
+
 def test_a_schedule_and_two_backends_with_their_own_attempts():
     patient = {"OPTIONS": {"MAX_ATTEMPTS": 3, "BACKOFF": (0.01, 0.01)}}
     configure(f"TASKS['patient'] = TASKS['default'] | {patient}")

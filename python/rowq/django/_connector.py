@@ -41,6 +41,7 @@ class DjangoConnector(rowq.Connector):
         self._lent: list[Any] = []  # the connections of a test that is running jobs
         self._blocks_of_test = 0  # how many `atomic` blocks enclose that test
         self._pools = _PoolSizes()
+        self._cache_clients = _CacheClients()
         super().__init__(
             table=table_in(self.options)[1],
             order=self.options.get("ORDER"),
@@ -99,7 +100,7 @@ class DjangoConnector(rowq.Connector):
             stack.callback(_in_task.reset, _in_task.set(True))
             stack.callback(close_old_connections)
             stack.push(_discard_unclean_connections)
-            _forget_shared_caches()
+            stack.enter_context(self._cache_clients.lent())
             reset_queries()
             close_old_connections()
             for connection in connections.all(initialized_only=True):
@@ -183,9 +184,33 @@ def _make_sqlite_wait(connection: Any, **_: object) -> None:
 connection_created.connect(_make_sqlite_wait)
 
 
-def _forget_shared_caches() -> None:
-    """A task's context has the cache clients of the start-up, which need not be thread safe."""
-    if threading.current_thread() is not threading.main_thread():
+class _CacheClients:
+    """Django keeps cache clients in context variables, but each task has a context of its own.
+
+    Clients need not be thread safe. So each set of them serves one task at a time, and those of the
+    start-up, which every context has, serve none.
+    """
+
+    def __init__(self) -> None:
+        self._idle: list[tuple[object, dict[str, Any]]] = []  # with the settings that they follow
+
+    @contextlib.contextmanager
+    def lent(self) -> Iterator[None]:
+        self._take_from_context()
+        with contextlib.suppress(IndexError):
+            settings, clients = self._idle.pop()
+            for alias in clients if settings is caches.settings else ():
+                caches[alias] = clients[alias]
+        yield  # an exception discards the clients, because it may have interrupted a request
+        with contextlib.suppress(Exception):  # the task has succeeded all the same
+            caches.close_all()  # as after a request
+            self._idle.append((caches.settings, self._take_from_context()))
+
+    @staticmethod
+    def _take_from_context() -> dict[str, Any]:
+        clients, aliases = caches.all(initialized_only=True), []
         for alias in caches:
-            with contextlib.suppress(AttributeError):
+            with contextlib.suppress(AttributeError):  # the alias has no client yet
                 del caches[alias]
+                aliases.append(alias)
+        return dict(zip(aliases, clients, strict=True))

@@ -14,8 +14,9 @@ from typing import Any
 
 from ._connector import enabled_logger
 from ._delivery import current
-from ._errors import interruption_for
+from ._errors import ConfigError, interruption_for
 from ._protocol import Job
+from ._unrun import refuse_unrun
 from ._waiting import spawn
 
 _POLL = 0.05  # seconds between looks at a job that cannot be told at once that it has to stop
@@ -46,8 +47,9 @@ class EventLoop:
 
     def call(self, function: Callable[..., object], *args: object) -> None:
         """Calls a `def` here, or awaits an `async def` on the loop."""
-        if inspect.isawaitable(pending := function(*args)):
-            self.wait_for(pending)
+        if inspect.isawaitable(value := function(*args)):
+            value = self.wait_for(value)
+        refuse_unrun(value, "a hook", ConfigError)
 
     def wait_for(self, pending: Awaitable[object], job: Job | None = None) -> object:
         """Awaits on the loop, for another thread, which meanwhile reads a job's request to stop."""

@@ -16,10 +16,12 @@ from . import _outcomes
 from ._app import App
 from ._connector import enabled_logger
 from ._delivery import Delivery, current
+from ._errors import DeadLetter
 from ._event_loop import EventLoop
 from ._hooks import HookRunner
 from ._protocol import Connection, Job, Message
 from ._tasks import Handler
+from ._unrun import refuse_unrun
 
 
 class TaskRunner:
@@ -82,6 +84,7 @@ class TaskRunner:
             with self._enter(job, handler):
                 value = self._call_function(job, handler)
                 current.get()._raise_if_swallowed()
+                refuse_unrun(value, "the task", DeadLetter)
             current.get()._raise_if_swallowed()
             _outcomes.ack(job, handler, value)
         except BaseException as error:
@@ -93,6 +96,7 @@ class TaskRunner:
             with self._enter(job, handler):
                 value = await self._awaiting(job, handler.task._signature.call(job.payload))
                 current.get()._raise_if_swallowed()
+                refuse_unrun(value, "the task", DeadLetter)
             current.get()._raise_if_swallowed()
             _outcomes.ack(job, handler, value)
         except BaseException as error:

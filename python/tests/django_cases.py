@@ -49,6 +49,17 @@ def check_out():
     return repr([amount, waited.get(), first.value])
 
 
+@task
+def return_unrun(name):
+    async def yields():
+        yield
+
+    if name == "coroutine":
+        (unrun := asyncio.sleep(0)).close()  # avoids Python's warning
+        return unrun
+    return (one for one in "x") if name == "generator" else yields()
+
+
 @options(max_attempts=3)
 @task(takes_context=True)
 def succeed_at(context, attempt):
@@ -183,6 +194,12 @@ class Behaviour(WithQueue, SimpleTestCase):
 
     def test_steps_have_types_and_waits_return_values(self):
         assert self.finished(check_out.enqueue()).return_value == "[Decimal('9.90'), False, False]"
+
+    def test_a_task_that_returns_work_which_has_not_run_fails(self):
+        for name in ("generator", "async_generator", "coroutine"):
+            result = self.finished(return_unrun.enqueue(name))
+            assert result.status == "FAILED"
+            assert f"'{name}'" in result.errors[0].traceback
 
     def test_own_retries(self):
         result = self.finished(succeed_at.enqueue(3))

@@ -245,6 +245,50 @@ def test_a_decorator_may_add_arguments_and_hide_a_coroutine(app):
     assert job.result(0) == ["db", "x", 1]
 
 
+def yields():
+    yield
+
+
+async def yields_async():
+    yield
+
+
+async def forgets_to_await():
+    return asyncio.sleep(0)
+
+
+UNRUN = [
+    lambda: yields(),
+    lambda: yields_async(),
+    lambda: forgets_to_await(),
+    lambda: contextlib.contextmanager(yields)(),
+    lambda: map(print, "x"),
+    forgets_to_await,
+]
+
+
+def test_a_task_that_returns_work_which_has_not_run_is_dead(app):
+    jobs = [app.task(one, kind=f"unrun{i}").push() for i, one in enumerate(UNRUN)]
+    drain(app)
+    dead = app.jobs.list(state="dead", search="which has not run")
+    assert [one.id for one in dead] == [job.id for job in jobs]
+
+
+@pytest.mark.parametrize("function", UNRUN)
+def test_the_test_queue_also_refuses_work_that_has_not_run(app, rowq_queue, function):
+    queue = rowq_queue(app)
+    app.task(function, kind="unrun").push()
+    with pytest.raises(rowq.DeadLetter, match="which has not run"):
+        queue.run()
+
+
+def test_a_start_hook_that_yields_is_refused(app):
+    app.task(print)
+    app.on_worker_start(yields)
+    with pytest.raises(rowq.ConfigError, match="which has not run"):
+        drain(app)
+
+
 def test_a_schedule_runs_within_the_middleware(app):
     seen = []
 

@@ -72,4 +72,9 @@ if(TARGET rowq_cli)
                 sh -c "PATH=\"$0:$PATH\" exec \"$1\"" $<TARGET_FILE_DIR:rowq_cli> ${script})
         set_tests_properties(example.shell.${name} PROPERTIES TIMEOUT 300 LABELS examples)
     endforeach()
+    # `make demo` checks its own results.
+    add_test(NAME example.demo
+        COMMAND ${CMAKE_COMMAND} -E env --unset=DB ROWQ=$<TARGET_FILE:rowq_cli>
+            ${PROJECT_SOURCE_DIR}/cmake/in_empty_folder.sh ${PROJECT_SOURCE_DIR}/tools/demo)
+    set_tests_properties(example.demo PROPERTIES TIMEOUT 300 LABELS examples)
 endif()

@@ -87,7 +87,8 @@ class OnMinimalDebian:
     def test_the_shell_example_of_the_readme(self):
         example = re.search(r"## From a shell.*?```sh\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)
         self.expect_within_a_minute(example[1])
-        self.assertEqual(len((self.root / "app/sent.txt").read_text().split("\n")) - 1, 1001)
+        expected = ['{"to": "ada@example.org"}', *map(str, range(1, 1001))]
+        self.assertCountEqual((self.root / "app/sent.txt").read_text().splitlines(), expected)
 
     def test_the_python_example_of_the_readme(self):
         self.assertEqual("2.0\n", self.expect_within_a_minute(

@@ -91,7 +91,7 @@ struct PushOptions {
     /// Adds the job to this job group, which is created if necessary. Default: none.
     std::optional<std::string> job_group = {};
     /// No run of the job starts later than this after the push, by the database's clock, unless the job
-    /// has stored a step or a wait. The job ends as JobState::expired instead. A running handler
+    /// has finished a step or begun a wait. The job ends as JobState::expired instead. A running handler
     /// continues. From 1 ms to 100 years, and longer than the delay. Default: never.
     std::optional<std::chrono::milliseconds> expires = {};
 

@@ -76,6 +76,15 @@ class Postgres(Clients, support.Postgres):
         work = self.rowq("owner", "work", "--exec", f"node {folder}/shop_worker.mjs", "--resident", "--drain")
         self.assertEqual(work.stdout, f"Welcome, {EMAIL}\nThree tips for {EMAIL}\n")
 
+    def test_a_generator_in_node_is_no_success(self):
+        client = support.ROOT / "examples/resident/node/rowq.mjs"
+        worker = f"import('{client}').then(({{ work }}) => work({{ async *lazy() {{}} }}))"
+        self.rowq("owner", "init")
+        self.rowq("owner", "push", "--kind", "lazy", "x")
+        work = self.rowq("owner", "work", "--exec", f'node -e "{worker}"', "--resident", "--drain")
+        self.assertIn("has returned a generator", work.stderr)
+        self.assertEqual([job["state"] for job in self.rowq_json("owner", "ls")], ["dead"])
+
     def check(self, program):
         with self.connect(self.urls["owner"]) as listener:
             queues = []

@@ -3,7 +3,7 @@
 // Copy this file into your project. It needs Node.js 18, and its comments give TypeScript the types.
 // docs/reference/handler-protocol.md describes the messages and their options.
 import net from "node:net";
-import { inspect } from "node:util";
+import { inspect, types } from "node:util";
 
 /** @typedef {number | string} Duration Milliseconds, or text such as "5m". A negative one means zero. */
 /** @typedef {string | Uint8Array} Bytes */
@@ -303,7 +303,7 @@ class Worker {
         const job = (this.#job = new Job(this, message, this.#stop.signal));
         let report;
         try {
-            const value = await this.#handlers[message.handler](job);
+            const value = unlessGenerator(await this.#handlers[message.handler](job));
             report = { outcome: "ack", ...(message.keeps_result ? describeResult(value) : {}) };
         } catch (error) {
             const [outcome, delay, text, details] = describeError(error);
@@ -318,11 +318,17 @@ class Worker {
     }
 }
 
+/** Calling a generator function runs none of its code. @param {any} value */
+function unlessGenerator(value) {
+    if (!types.isGeneratorObject(value)) return value;
+    throw new Outcome("dead_letter", { message: "a handler or a step has returned a generator, which has not run: do not yield" });
+}
+
 /** @param {() => any} step @returns {Promise<[string, object]>} */
 async function reportOf(step) {
     let value;
     try {
-        value = await step();
+        value = unlessGenerator(await step());
     } catch (error) {
         const [outcome, delay, message, trace] = describeError(error);
         const known = error instanceof StepFailed ? { code: error.code, details: JSON.stringify(error.details) } : {};

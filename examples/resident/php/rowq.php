@@ -157,7 +157,7 @@ final class Job
         while (!isset($reply['results'])) {
             [$index] = $reply['attempt'];
             try {
-                $value = $steps[$index]();
+                $value = unlessGenerator($steps[$index]());
             } catch (\Throwable $error) {
                 $failure = ['index' => $index, 'message' => $error->getMessage(), 'trace' => (string) $error];
                 if ($error instanceof StepFailed) {
@@ -240,7 +240,7 @@ final class Worker
     {
         [$this->job, $this->stopCause] = [new Job($this, $message), null];
         try {
-            $value = $this->handlers[$message['handler']]($this->job);
+            $value = unlessGenerator($this->handlers[$message['handler']]($this->job));
             if ($value === null || !$message['keeps_result']) {
                 return ['outcome' => 'ack'];
             }
@@ -270,6 +270,13 @@ final class Worker
         }
         return $message;
     }
+}
+
+/** Calling a function that yields runs none of its code. */
+function unlessGenerator(mixed $value): mixed
+{
+    $message = 'a handler or a step has returned a generator, which has not run: do not yield';
+    return $value instanceof \Generator ? throw new Outcome('dead_letter', message: $message) : $value;
 }
 
 function outcomeOf(\Throwable $error): array

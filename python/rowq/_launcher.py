@@ -48,7 +48,7 @@ class Launcher:
     def __init__(self, arguments: Sequence[str] | None, options: dict[str, Any]) -> None:
         self._command = [sys.executable, *(_own_arguments() if arguments is None else arguments)]
         self._options = options
-        self._folder, self._environment = os.getcwd(), dict(os.environ)
+        self._folder, self._environment = os.getcwd(), _environment_at_start()
 
     def become_supervisor(self, plan: Plan, url: str) -> NoReturn:
         """Replaces this process with `rowq work`, which frees the app's memory."""
@@ -108,6 +108,24 @@ class Launcher:
             "max_memory": options["max_memory"],
             "kill_after": None if kill_after is None else duration_text("kill_after", kill_after),
         }
+
+
+def _environment_at_start() -> dict[str, str]:
+    """Returns the environment, with the PYTHONPATH through which Python has found `sitecustomize`.
+
+    A wrapper such as opentelemetry-instrument puts that module's folder there, and the module takes
+    it out again. The tasks run in other processes, which need the module too.
+    """
+    environment = dict(os.environ)
+    file = getattr(sys.modules.get("sitecustomize"), "__file__", None)
+    library = os.path.dirname(os.__file__)  # only PYTHONPATH comes before it when Python starts
+    if file and library in sys.path:
+        folder = os.path.dirname(file)
+        rest = environment.get("PYTHONPATH", "")
+        is_kept = rest and folder in map(os.path.abspath, rest.split(os.pathsep))
+        if folder in sys.path[: sys.path.index(library)] and not is_kept:
+            environment["PYTHONPATH"] = folder + os.pathsep + rest if rest else folder
+    return environment
 
 
 def _own_arguments() -> list[str]:

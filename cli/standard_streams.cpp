@@ -95,7 +95,13 @@ sigset_t mask_signals(int how, std::initializer_list<int> signals) {
     return set;
 }
 
-// The only thread that receives SIGINT and SIGTERM. A handler would not do, because Broker::run()
+auto action_of(int signal) {
+    struct sigaction action {};
+    sigaction(signal, nullptr, &action);
+    return action.sa_handler;
+}
+
+// The only thread that receives SIGINT, SIGTERM and SIGHUP. A handler would not do, because Broker::run()
 // replaces it, and nor would the broker's `stopping` event, whose thread may be the blocked one.
 class StopSignalThread {
 public:
@@ -103,7 +109,7 @@ public:
         struct sigaction interrupt {}; // without SA_RESTART
         interrupt.sa_handler = [](int) {};
         sigaction(wake_signal, &interrupt, nullptr);
-        const auto awaited = mask_signals(SIG_BLOCK, {SIGINT, SIGTERM, wake_signal});
+        const auto awaited = mask_signals(SIG_BLOCK, {SIGINT, SIGTERM, SIGHUP, wake_signal});
         thread_ = platform::start_thread("rowq-signals", [this, awaited] { run(awaited); });
         mask_signals(SIG_UNBLOCK, {wake_signal});
     }
@@ -118,8 +124,10 @@ public:
 private:
     void run(const sigset_t& awaited) const {
         int signal = 0;
-        while (!exiting_ && signal != SIGINT && signal != SIGTERM) sigwait(&awaited, &signal);
-        if (signal != SIGINT && signal != SIGTERM) return;
+        while (!exiting_ && !asks_to_stop(signal)) sigwait(&awaited, &signal);
+        if (!asks_to_stop(signal)) return;
+        // SIGHUP stays blocked, so it is never the second signal, which would end the process at once.
+        if (signal == SIGHUP && action_of(SIGHUP) == SIG_DFL) signal = SIGTERM;
         pass_to_handler(signal);
         while (!exiting_) {
             standard_output.abandon_if_blocked();
@@ -128,7 +136,12 @@ private:
         }
     }
 
-    // Lets the installed handler have this signal and all later ones.
+    static bool asks_to_stop(int signal) {
+        return signal == SIGINT || signal == SIGTERM ||
+               (signal == SIGHUP && action_of(SIGHUP) != SIG_IGN);
+    }
+
+    // Lets the installed handler have this signal, and each later SIGINT and SIGTERM.
     //
     // timeout(1) signals its child and then its process group. That is one request to stop, but
     // the broker would take the second signal as the request to exit immediately. So the signal
@@ -136,7 +149,7 @@ private:
     static void pass_to_handler(int signal) {
         kill(getpid(), signal);
         std::this_thread::sleep_for(std::chrono::milliseconds(20));
-        mask_signals(SIG_UNBLOCK, {SIGINT, SIGTERM});
+        mask_signals(SIG_UNBLOCK, {SIGINT, SIGTERM, signal});
     }
 
     std::atomic<bool> exiting_ = false;

@@ -16,7 +16,8 @@
 namespace rowq::cli {
 
 // Turns the time limit on for the rest of the process. SIGINT and SIGTERM still reach whichever
-// handler is installed. Call before any other thread starts. Child processes must reset their
+// handler is installed. If SIGHUP is neither ignored nor handled, it becomes SIGTERM when it is the
+// first of these signals, and has no effect afterwards. Call before any other thread starts. Child processes must reset their
 // signal mask. Throws std::system_error if the thread cannot start.
 void limit_writes_after_stop_signal();
 

@@ -134,7 +134,8 @@ if(TARGET rowq_cli)
         COMMAND ${PROJECT_SOURCE_DIR}/tests/cli/option_names.py $<TARGET_FILE:rowq_cli>)
     add_test(NAME cli.interfaces
         COMMAND ${PROJECT_SOURCE_DIR}/tests/interfaces/check $<TARGET_FILE:rowq_cli>)
-    foreach(subject Protocol Stopping Replacement Configuration)
+    foreach(subject Protocol Stopping Replacement Claims ClaimsWithRowLocks ClaimsWithAdvisoryLocks
+            Service DefaultGrace Configuration)
         add_test(NAME resident.${subject} COMMAND
             ${PROJECT_SOURCE_DIR}/tests/resident/supervisor_test.py $<TARGET_FILE:rowq_cli> ${subject})
     endforeach()

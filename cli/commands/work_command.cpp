@@ -88,6 +88,18 @@ void watch_backlogs(
     for (const auto& [name, watched] : tables) listener.watch(*watched.first, watched.second);
 }
 
+std::string describe_start(
+    const GlobalOptions& globals, const WorkCommand& command,
+    std::span<const WorkSubscription> subscriptions) {
+    std::vector<Config::Subscription> all;
+    for (const auto& work : subscriptions) {
+        auto& options = all.emplace_back(work.options);
+        options.table = work.table.name();
+        if (command.relays && !options.workers) options.workers = 4; // as in relay::subscribe()
+    }
+    return resident::describe_start(globals.db, all);
+}
+
 int run_broker(
     Broker& broker, const WorkCommand& command, const Watchdog& watchdog, WorkObserver& observer) {
     observer.when_output_fails([&broker] { broker.request_stop(); });
@@ -196,7 +208,7 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
         globals,
         watchdog,
         calls,
-        config.grace.value_or(30s),
+        config.grace.value_or(resident::default_grace),
         [observer] { return observer->stopping(); },
         std::make_shared<resident::Settlements>(
             metrics ? std::shared_ptr<Observer>(metrics) : observer),
@@ -223,6 +235,7 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
     if (!globals.quiet) warn_of_unused_queues(broker, subscriptions, command, *observer);
     const Residents residents(subscriptions, context, command.id || command.check);
     for (auto& work : subscriptions) {
+        check_programs(work);
         residents.add_kinds(work);
         auto added = command.relays ? add_relay_subscription(broker, work, command.check)
                                     : add_subscription(broker, work, context, residents);
@@ -232,8 +245,9 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
         broker.limit(configured_table(globals, name), limit);
     for (const auto& [name, schedule] : config.schedules)
         broker.schedule(configured_table(globals, name), schedule);
+    if (!command.check && !command.id)
+        observer->announce(describe_start(globals, command, subscriptions), subscriptions.size());
     if (!command.check) return run_broker(broker, command, watchdog, *observer);
-    std::ranges::for_each(subscriptions, check_programs);
     broker.check();
     for (const auto& work : subscriptions) {
         if (command.dry_run) print_preview(broker, work, globals.json);

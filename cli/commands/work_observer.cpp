@@ -33,8 +33,16 @@ void WorkObserver::on(const Event& event) noexcept try {
     count(event);
     if (json_ && concerns_a_delivery(event.type)) print_json(event);
     print(event);
+    if (event.type == Event::Type::opened && unopened_ > 0 && --unopened_ == 0)
+        log({.message = start_line_});
 } catch (...) {
     return; // a logging failure must not stop the worker
+}
+
+void WorkObserver::announce(std::string start, std::size_t subscriptions) {
+    start_line_ = std::move(start);
+    unopened_ = subscriptions;
+    if (subscriptions == 0) log({.message = start_line_});
 }
 
 void WorkObserver::count(const Event& event) noexcept {
@@ -60,8 +68,9 @@ void WorkObserver::log(const LogLine& line) const noexcept {
 }
 
 void WorkObserver::print(const Event& event) const {
-    const bool is_opened = event.type == Event::Type::opened;
-    if (logs(is_opened ? LogLevel::debug : log_level_of(event))) log(log_line_of(event));
+    const bool is_routine = event.type == Event::Type::opened ||
+                            (event.type == Event::Type::stopping && start_line_.empty());
+    if (logs(is_routine ? LogLevel::debug : log_level_of(event))) log(log_line_of(event));
     if (progress_ && event.type == Event::Type::settled) print_status(summary());
 }
 

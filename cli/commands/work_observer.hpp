@@ -25,6 +25,10 @@ public:
     // Writes a line to the log, unless the verbosity excludes its level.
     void log(const LogLine& line) const noexcept;
 
+    // Makes it log the worker's start, once that many subscriptions have passed their checks, and the beginning of
+    // its stop. Call before the broker runs.
+    void announce(std::string start, std::size_t subscriptions);
+
     // Sets a callback that runs once if writing to standard output fails. Call before any event.
     void when_output_fails(std::function<void()> action) { output_failed_ = std::move(action); }
     // Rethrows the error from a failed write to standard output, if there was one.
@@ -46,7 +50,9 @@ private:
     Verbosity verbosity_;
     LogFormat format_;
     bool json_;
-    bool progress_; // a running summary is shown on the terminal
+    bool progress_;            // a running summary is shown on the terminal
+    std::string start_line_;   // empty: neither the start nor the stop is announced
+    std::size_t unopened_ = 0; // subscriptions; only the thread that starts the broker uses it
     std::function<void()> output_failed_;
     mutable std::mutex mutex_;
     std::exception_ptr output_error_; // guarded by mutex_

@@ -11,8 +11,7 @@ namespace {
 // What the handlers of one command ask for.
 struct Demand {
     Config::JobOptions options; // of the first
-    // The subscriptions of a worker pool count once. Any other is a pool by itself.
-    std::map<std::pair<const WorkSubscription*, std::string>, std::size_t> workers_by_pool = {};
+    std::map<resident::PoolKey, std::size_t> workers_by_pool = {};
 
     void add(const WorkSubscription& work, const Config::JobOptions& handler) {
         const auto limits = [](const Config::Handler& one) {
@@ -22,10 +21,7 @@ struct Demand {
             reject_options(
                 handler,
                 "handlers with the same command share its processes, so give them the same processes, max_jobs and max_memory");
-        if (const auto& pool = work.options.worker_pool)
-            workers_by_pool[{nullptr, pool->name}] = pool->workers;
-        else
-            workers_by_pool[{&work, ""}] = work.options.workers.value_or(1);
+        workers_by_pool[resident::pool_of(work.options)] = resident::pool_size_of(work.options);
     }
 
     [[nodiscard]] std::size_t workers() const {
@@ -72,6 +68,38 @@ Residents::Residents(
     }
     for (const auto& [key, supervisor] : supervisors_)
         static_cast<void>(supervisor->wait_for_hello());
+    limit_claims(subscriptions);
+}
+
+// Claims follow the subscription's own resident command. If it has none, they follow those of all its kinds.
+void Residents::limit_claims(std::span<const WorkSubscription> subscriptions) {
+    struct Pool {
+        std::size_t size = 0;
+        std::set<Key> commands;
+        bool has_other_handlers = false;
+    };
+    std::map<resident::PoolKey, Pool> pools;
+    for (const auto& [table, options] : subscriptions) {
+        auto& pool = pools[resident::pool_of(options)];
+        pool.size = resident::pool_size_of(options);
+        for (const auto& one : all_job_options(options)) {
+            if (is_resident(one) && (!is_resident(options) || key_of(one) == key_of(options)))
+                pool.commands.insert(key_of(one));
+            else
+                pool.has_other_handlers = true;
+        }
+    }
+    for (const auto& [key, pool] : pools) {
+        if (pool.commands.empty()) continue;
+        limits_[key] = std::make_shared<resident::ClaimLimit>(pool.size, pool.has_other_handlers);
+        for (const auto& command : pool.commands)
+            supervisors_.at(command)->workers->report_to(limits_[key]);
+    }
+}
+
+std::shared_ptr<resident::ClaimLimit> Residents::limit_of(const WorkSubscription& work) const {
+    const auto found = limits_.find(resident::pool_of(work.options));
+    return found == limits_.end() ? nullptr : found->second;
 }
 
 resident::Supervisor& Residents::of(const Config::JobOptions& options) const {

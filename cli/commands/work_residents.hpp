@@ -2,6 +2,7 @@
 #pragma once
 
 #include "commands/work_subscriptions.hpp"
+#include "resident/worker_pools.hpp"
 #include "supervisor/supervisor.hpp"
 
 namespace rowq::cli {
@@ -17,6 +18,10 @@ public:
     // `options` must be those of a resident handler in one of the subscriptions.
     [[nodiscard]] resident::Supervisor& of(const Config::JobOptions& options) const;
 
+    // Null if nothing in the subscription's worker pool is resident. `work` must be one of the subscriptions.
+    [[nodiscard]] std::shared_ptr<resident::ClaimLimit> limit_of(
+        const WorkSubscription& work) const;
+
     // Replaces a resident handler for the remaining jobs with the kinds that its processes have named. Throws if they
     // lack a kind that the subscription gives them.
     void add_kinds(WorkSubscription& work) const;
@@ -24,8 +29,10 @@ public:
 private:
     using Key = std::tuple<std::string, std::string, std::map<std::string, std::string>>;
     [[nodiscard]] static Key key_of(const Config::JobOptions& options);
+    void limit_claims(std::span<const WorkSubscription> subscriptions);
 
     std::map<Key, std::unique_ptr<resident::Supervisor>> supervisors_;
+    std::map<resident::PoolKey, std::shared_ptr<resident::ClaimLimit>> limits_;
 };
 
 } // namespace rowq::cli

@@ -9,6 +9,7 @@
 
 #include <rowq/admin.hpp>
 #include <rowq/internal/database.hpp>
+#include <rowq/internal/worker_limit.hpp>
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -351,8 +352,10 @@ std::vector<WorkSubscription> work_subscriptions(
 }
 
 Subscription add_subscription(
-    Broker& broker, WorkSubscription work, const HandlerContext& context,
+    Broker& broker, const WorkSubscription& given, const HandlerContext& context,
     const Residents& residents) {
+    const auto limit = residents.limit_of(given);
+    auto work = given;
     auto& options = work.options;
     for (const auto& one : all_job_options(options)) check_job_options(work, one);
     if (!work.table.has(Role::payload)) options.row_json = true;
@@ -361,12 +364,14 @@ Subscription add_subscription(
     const auto handler_of = [&](const Config::JobOptions& one,
                                 const std::string& kind) -> JobHandler {
         if (!is_resident(one)) return job_handler(work, one, context, endpoints, jobs);
-        return residents.of(one).workers->handler(kind, one, jobs);
+        return residents.of(one).workers->handler(kind, one, jobs, limit);
     };
     const auto subscribe = [&, table = table_to_read(work)](const auto& handler, auto codec) {
-        return endpoints.report_to(without_timeout(options).apply_to(
+        const auto added = without_timeout(options).apply_to(
             options.all_queues ? broker.subscribe(table, all_queues, handler, codec)
-                               : broker.subscribe(table, options.queue, handler, codec)));
+                               : broker.subscribe(table, options.queue, handler, codec));
+        if (limit) limit->apply_to(worker_limit_of(broker, added));
+        return endpoints.report_to(added);
     };
     if (options.batch) {
         const auto run_batch = [shell = shell_handler(work, options, context, jobs)](
@@ -386,14 +391,18 @@ Subscription add_subscription(
 
 void check_programs(const WorkSubscription& work) {
     for (const auto& options : all_job_options(work.options)) {
-        const auto text = options.handler.exec.value_or("");
+        auto text = options.handler.exec.value_or("");
+        text.erase(0, text.find_first_not_of(" \t\n"));
         const auto word = text.substr(0, text.find_first_of(" \t\n;|&<>"));
         const bool is_plain_path = word.find('/') != std::string::npos &&
                                    word.find_first_of("$`'\"\\=~*?[({#") == std::string::npos;
         const auto program = std::filesystem::path(options.handler.cwd) / word;
-        if (is_plain_path && access(program.c_str(), X_OK) != 0)
+        if (!is_plain_path) continue;
+        if (access(program.c_str(), X_OK) != 0 || std::filesystem::is_directory(program))
             reject_options(
-                options, program.lexically_normal().string() + " is missing or not executable");
+                options,
+                program.lexically_normal().string() +
+                    " is missing or not executable: check the command's path, and its permissions (chmod +x)");
     }
 }
 

@@ -56,7 +56,7 @@ void check_job_options(const WorkSubscription& work, const Config::JobOptions& o
 
 // Subscribes with handlers that run the commands or send the requests. Throws if one is invalid.
 Subscription add_subscription(
-    Broker& broker, WorkSubscription work, const HandlerContext& context,
+    Broker& broker, const WorkSubscription& given, const HandlerContext& context,
     const Residents& residents);
 
 // Throws if a command starts with the path of a program that cannot be run.

@@ -68,7 +68,7 @@ struct Worker {
     const std::shared_ptr<Process> process;
     const pid_t pid; // at the other end of the socket
     std::optional<Hello> hello;
-    std::optional<Time> ready_since; // its last outcome has stood in for a pong
+    std::optional<Time> ready_since; // when it last sent a pong, or an outcome that stands for one
 };
 
 } // namespace rowq::cli::resident

@@ -13,10 +13,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto tick = 50ms;           // how late a request to stop may be
-constexpr auto first_patience = 20ms; // for the answer to a ping, until another worker is asked
-constexpr auto max_wait_for_worker = 10s;
-constexpr auto delay_while_down = 3s;
+constexpr auto tick = 50ms; // how late a request to stop may be
+// After a ping, the time until another worker is asked, until no job is claimed for this one, and until a job that
+// no other worker can take is given back.
+constexpr auto patience = 20ms, max_usable_silence = 250ms, max_wait_for_pong = 1'000ms;
+constexpr auto delay_without_worker = 3s; // so that the jobs of other handlers get their turn
+constexpr auto max_wait_for_last_notices = 10s;
 constexpr auto max_silence = 30s;    // until the process is replaced
 constexpr auto max_reservation = 5s; // while a settlement stalls
 
@@ -53,47 +55,64 @@ Workers::~Workers() { close(); }
 void Workers::add(WorkerPtr worker) {
     const std::lock_guard lock(mutex_);
     if (is_closed_) return worker->channel.interrupt();
+    end_use(worker);
     silent_.push_back({std::move(worker), Clock::now()});
     watcher_woken_.set();
+    report_usable();
+}
+
+void Workers::report_to(const Limit& limit) {
+    const std::lock_guard lock(mutex_);
+    limits_.emplace(limit, 0);
+    report_usable();
+}
+
+void Workers::update(bool is_down) {
+    const std::lock_guard lock(mutex_);
+    is_down_ = is_down;
+    remove_retiring();
+    report_usable();
+    changed_.notify_all();
 }
 
 Workers::Handler Workers::handler(
-    std::string kind, const Config::JobOptions& options, std::shared_ptr<JobTable> table) {
+    std::string kind, const Config::JobOptions& options, std::shared_ptr<JobTable> table,
+    Limit limit) {
     const JobSettings settings{
         std::move(kind), std::move(table), options.timeout,
         options.handler.kill_after.value_or(default_kill_after)};
-    return [self = shared_from_this(), settings](const auto& payload, const Delivery& job) {
-        return self->run(payload, job, settings);
+    return [self = shared_from_this(), settings,
+            limit = std::move(limit)](const auto& payload, const Delivery& job) {
+        return self->run(payload, job, settings, limit);
     };
 }
 
 Outcome Workers::run(
-    const std::optional<std::string>& payload, const Delivery& job, const JobSettings& settings) {
-    const auto is_unwanted = [&] {
-        return options_.is_stopping() || job.cancelled() || job.maybe_lost();
-    };
-    const auto deadline = Clock::now() + max_wait_for_worker;
+    const std::optional<std::string>& payload, const Delivery& job, const JobSettings& settings,
+    const Limit& limit) {
     const auto& handler = settings.handler.empty() ? job.kind() : settings.handler;
     WorkerPtr worker;
     for (bool has_begun = false; !has_begun;) {
-        worker = acquire(deadline, [&] { return is_down_ || is_unwanted(); });
-        if (!worker && is_unwanted()) return release(job);
-        if (!worker && is_down_)
-            return snooze(delay_while_down); // so that other kinds get their turn
-        if (!worker) throw HandlerNotStarted("no resident process is ready to take the job");
+        worker = acquire_for(job, limit);
+        if (!worker) {
+            std::unique_lock lock(mutex_);
+            const bool stops_claims = limits_.contains(limit) && !is_down_;
+            lock.unlock();
+            return stops_claims || is_unwanted(job) ? release(job) : snooze(delay_without_worker);
+        }
         if (!worker->hello->handles(handler)) {
             make_free(worker);
             return postpone_unhandled(handler);
         }
         has_begun = worker->process->begin_job();
-        if (!has_begun) worker->channel.interrupt();
+        if (!has_begun) remove(worker);
     }
 
     Conversation conversation(*worker, job, settings);
     talk(conversation, payload);
     worker->process->end_job(worker->pid);
     const bool wants_notice = worker->hello->notified_kinds.contains(handler);
-    if (conversation.has_process_ended()) worker = nullptr;
+    if (conversation.has_process_ended()) remove(std::exchange(worker, nullptr));
     const auto pass_worker_on = [&](bool has_acked) {
         if (wants_notice && (has_acked || !job.cancelled()))
             notify_when_settled(
@@ -141,44 +160,114 @@ bool Workers::is_stopping_soon() const {
     return options_.is_stopping();
 }
 
-Workers::WorkerPtr Workers::acquire(Time deadline, const std::function<bool()>& gives_up) {
-    std::unique_lock lock(mutex_);
-    for (auto patience = first_patience;; patience = std::min(2 * patience, 1'000ms)) {
-        const bool has_waited = patience > first_patience;
+bool Workers::is_unwanted(const Delivery& job) const {
+    return options_.is_stopping() || job.cancelled() || job.maybe_lost();
+}
+
+// A job waits only for an idle worker to answer. But if claims do not follow this command's workers, more jobs may
+// come than it has, and these may also wait that long for a busy one.
+Workers::WorkerPtr Workers::acquire_for(const Delivery& job, const Limit& limit) {
+    const auto deadline = Clock::now() + max_wait_for_pong;
+    return acquire(limit, [&] {
+        const bool expects_worker =
+            count_idle(Time::min()) > 0 || (!limits_.contains(limit) && !busy_.empty());
+        return !expects_worker || is_unwanted(job) || Clock::now() >= deadline;
+    });
+}
+
+// Calls `gives_up` with the mutex. `limit` is that of the job's pool, or null for a notice.
+Workers::WorkerPtr Workers::acquire(const Limit& limit, const std::function<bool()>& gives_up) {
+    for (bool has_waited = false;; has_waited = true) {
+        std::unique_lock lock(mutex_);
         const auto turn = turns_.emplace(has_waited ? turns_.begin() : turns_.end());
         const auto has_turn = [&] { return turn == turns_.begin() && !free_.empty(); };
-        while (!changed_.wait_for(lock, tick, has_turn) && !gives_up() && Clock::now() < deadline) {
-        }
-        auto worker = has_turn() ? free_.front() : nullptr;
+        while (!has_turn() && !gives_up()) changed_.wait_for(lock, tick);
+        auto worker = has_turn() && !(has_waited && gives_up()) ? free_.front() : nullptr;
         turns_.erase(turn);
         if (!turns_.empty()) changed_.notify_all();
-        if (!worker) return nullptr;
-        free_.pop_front();
+        if (worker) {
+            free_.pop_front();
+            take(worker, limit);
+        }
+        report_usable();
         lock.unlock();
-        if (answers(worker, patience)) return worker;
-        if (Clock::now() >= deadline) return nullptr;
-        lock.lock();
+        if (!worker || answers(worker)) return worker;
     }
 }
 
-bool Workers::answers(const WorkerPtr& worker, std::chrono::milliseconds patience) try {
+bool Workers::answers(const WorkerPtr& worker) try {
     if (worker->process->is_retiring()) throw ChannelClosed();
     const auto ready_since = std::exchange(worker->ready_since, std::nullopt);
-    if (ready_since && Clock::now() - *ready_since < first_patience) return true;
+    if (ready_since && Clock::now() - *ready_since < patience) return true;
     if (!worker->channel.try_send({{"type", "ping"}})) throw ChannelClosed();
     if (read_answer(*worker, patience)) return true;
     add(worker);
     return false;
 } catch (const ChannelClosed&) {
     dismiss(*worker);
+    remove(worker);
     return false;
 }
 
-void Workers::make_free(WorkerPtr worker) {
+// Closes the connection of a worker that was in use, and those of its process's free workers.
+void Workers::remove(const WorkerPtr& worker) {
+    worker->channel.interrupt();
     const std::lock_guard lock(mutex_);
-    if (is_closed_ || worker->process->is_retiring()) return worker->channel.interrupt();
+    end_use(worker);
+    remove_retiring();
+    report_usable();
+}
+
+void Workers::make_free(WorkerPtr worker) {
+    if (worker->process->is_retiring()) return remove(worker);
+    const std::lock_guard lock(mutex_);
+    if (is_closed_) return worker->channel.interrupt();
+    end_use(worker);
     free_.push_back(std::move(worker));
     changed_.notify_all();
+    report_usable();
+}
+
+void Workers::take(const WorkerPtr& worker, const Limit& limit) {
+    if (limit)
+        busy_.emplace(worker.get(), limit);
+    else
+        notified_.insert(worker.get());
+    if (const auto found = limits_.find(limit); found != limits_.end()) ++found->second;
+}
+
+void Workers::end_use(const WorkerPtr& worker) {
+    notified_.erase(worker.get());
+    const auto use = busy_.extract(worker.get());
+    if (!use) return;
+    if (const auto found = limits_.find(use.mapped()); found != limits_.end()) --found->second;
+}
+
+void Workers::remove_retiring() {
+    std::erase_if(free_, [](const WorkerPtr& worker) {
+        const bool is_retiring = worker->process->is_retiring();
+        if (is_retiring) worker->channel.interrupt();
+        return is_retiring;
+    });
+}
+
+// Counts the connected workers that have no job, except those that owe the answer to an older ping.
+std::size_t Workers::count_idle(Time pinged_after) const {
+    const auto stays = [](const Waiting& one) { return !one.worker->process->is_retiring(); };
+    const auto may_answer = [&](const Waiting& one) {
+        return one.worker->hello && one.since > pinged_after && stays(one);
+    };
+    return free_.size() + notified_.size() +
+           static_cast<std::size_t>(
+               std::ranges::count_if(reserved_, stays) +
+               std::ranges::count_if(silent_, may_answer));
+}
+
+// Pools that share the command all count its idle workers. The broker releases the jobs of the one that comes late.
+void Workers::report_usable() {
+    const auto idle = count_idle(Clock::now() - max_usable_silence);
+    for (const auto& [limit, busy] : limits_)
+        limit->report(*this, is_down_ ? std::nullopt : std::optional(idle + busy));
 }
 
 // The job's own worker still has its value or its exception, so it waits for the notice.
@@ -187,7 +276,11 @@ void Workers::notify_when_settled(
     const JobSettings& settings, bool has_acked, bool has_timed_out) {
     const auto now = Clock::now();
     if (worker) worker->ready_since.reset(); // the notice will keep it busy
-    if (const std::lock_guard lock(mutex_); worker) reserved_.push_back({worker, now});
+    if (const std::lock_guard lock(mutex_); worker) {
+        end_use(worker);
+        reserved_.push_back({worker, now});
+        report_usable();
+    }
     const auto notify = [self = shared_from_this(), worker, now, payload, has_timed_out,
                          notice = describe_job(job, settings)](
                             std::optional<Outcome> outcome, const std::string& error) mutable {
@@ -200,6 +293,7 @@ void Workers::notify_when_settled(
         const bool is_reserved = 0 < self->reserved_.remove_if([&](const Waiting& one) {
             return one.worker == worker && one.since == now;
         });
+        if (is_reserved && !worker->process->is_retiring()) self->notified_.insert(worker.get());
         lock.unlock();
         const bool is_done = !outcome || (is_reserved && worker->channel.try_send(notice));
         if (is_reserved) self->make_free(worker);
@@ -233,12 +327,15 @@ void Workers::send_orphaned_notices() {
         orphaned_notices_.pop_front();
         lock.unlock();
         // A long job may occupy the only worker, so this waits for as long as the broker runs.
-        const auto worker = acquire(Time::max(), [&] { return Clock::now() >= give_up_at_; });
+        const auto worker = acquire(nullptr, [&] { return Clock::now() >= give_up_at_; });
         try {
             if (!worker) throw ChannelClosed();
             send_large_notice(worker, notice);
         } catch (const ChannelClosed&) {
-            if (worker) dismiss(*worker);
+            if (worker) {
+                dismiss(*worker);
+                remove(worker);
+            }
             options_.warn(fmt::format(
                 "no resident process could be told how job {} was settled",
                 printable(notice.at("id").get<std::string>())));
@@ -249,7 +346,7 @@ void Workers::send_orphaned_notices() {
 void Workers::close() {
     std::unique_lock lock(mutex_);
     if (std::exchange(is_closing_, true)) return;
-    give_up_at_ = Clock::now() + max_wait_for_worker;
+    give_up_at_ = Clock::now() + max_wait_for_last_notices;
     has_notice_.notify_all();
     lock.unlock();
     notifier_.join();
@@ -279,7 +376,9 @@ void Workers::watch(const std::stop_token& stop) {
         for (const auto& one : silent_)
             events.push_back({one.worker->channel.descriptor(), POLLIN, 0});
         // After a wake-up it stays for a tick, so that short jobs do not wake it one by one.
-        const bool is_idle = is_watcher_idle_ = conversations_.empty() && !was_busy;
+        const bool is_idle = is_watcher_idle_ =
+            conversations_.empty() && !was_busy &&
+            (silent_.empty() || now - silent_.back().since > max_usable_silence);
         lock.unlock();
         const auto timeout = is_idle ? 1'000ms : tick;
         was_busy = poll(
@@ -288,7 +387,6 @@ void Workers::watch(const std::stop_token& stop) {
     }
 }
 
-// Call with the mutex.
 void Workers::watch_waiting_workers(Time now) {
     if (being_notified_ && now - being_notified_->since >= max_reservation)
         dismiss(*std::exchange(being_notified_, std::nullopt)->worker);
@@ -297,7 +395,9 @@ void Workers::watch_waiting_workers(Time now) {
         try {
             if (now - one.since >= max_silence) one.worker->process->retire("it does not answer");
             if (one.worker->process->is_retiring()) throw ChannelClosed();
+            const bool was_pinged = one.worker->hello.has_value();
             if (!read_answer(*one.worker, 0ms)) return false;
+            if (was_pinged) one.worker->ready_since = now; // a waiting job need not ask again
             free_.push_back(one.worker);
         } catch (const ChannelClosed&) {
             dismiss(*one.worker);
@@ -309,11 +409,8 @@ void Workers::watch_waiting_workers(Time now) {
         return now - one.since >= max_reservation;
     });
     if (free_.size() > count) changed_.notify_all();
-    std::erase_if(free_, [](const WorkerPtr& worker) {
-        const bool is_retiring = worker->process->is_retiring();
-        if (is_retiring) worker->channel.interrupt();
-        return is_retiring;
-    });
+    remove_retiring();
+    report_usable();
 }
 
 } // namespace rowq::cli::resident

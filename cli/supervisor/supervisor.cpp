@@ -140,7 +140,7 @@ void Supervisor::publish_state() {
     }
     const std::lock_guard lock(published_->mutex);
     published_->problem = hello ? "" : last_failure_;
-    workers->set_down(!published_->problem.empty());
+    workers->update(!published_->problem.empty());
     if (!published_->first_hello) published_->first_hello = std::move(hello);
     published_->changed.notify_all();
 }

@@ -26,7 +26,7 @@ namespace rowq {
 namespace detail {
 struct BrokerConfig {
     std::chrono::milliseconds lease{30'000};
-    std::chrono::milliseconds grace{30'000};
+    std::chrono::milliseconds grace{20'000};
     std::size_t pool_size = 0;
     std::chrono::milliseconds connect_timeout{10'000};
     std::chrono::milliseconds statement_timeout{30'000};
@@ -50,7 +50,7 @@ public:
         config_.lease = length;
         return *this;
     }
-    /// Sets how long running handlers may continue after shutdown begins. Default: 30 s.
+    /// Sets how long running handlers may continue after shutdown begins. Default: 20 s.
     BrokerOptions& grace(std::chrono::milliseconds period) {
         config_.grace = period;
         return *this;

@@ -111,8 +111,8 @@ enum class LogFormat {
 };
 
 /// Returns the default observer. It logs one line to standard error for `opened`, `warning`,
-/// `lost`, `failed`, `undecodable`, `error`, `paused`, `resumed`, `cancelled`, `timed_out`, `stuck`
-/// and `reconnected`, except for repeated errors. It also logs each dropped job, and `stopped` if deliveries were released.
+/// `lost`, `failed`, `undecodable`, `error`, `paused`, `resumed`, `cancelled`, `timed_out`, `stuck`,
+/// `reconnected` and `stopping`, except for repeated errors. It also logs each dropped job, and `stopped` if deliveries were released.
 [[nodiscard]] ROWQ_API std::shared_ptr<Observer> log_observer(LogFormat format = LogFormat::text);
 
 } // namespace rowq

@@ -1,8 +1,10 @@
 #include "worker.hpp"
 
 #include "foundation/platform/threads.hpp"
+#include "resident/worker_pools.hpp"
 
 #include <rowq/internal/background.hpp>
+#include <rowq/internal/worker_limit.hpp>
 
 #include <fcntl.h>
 #include <sys/socket.h>
@@ -52,30 +54,41 @@ std::shared_ptr<Broker> broker_without_deadline(const Engine& engine) {
 } // namespace
 
 Worker::Worker(std::shared_ptr<Engine> engine, const Config& config, bool drains)
-    : grace(config.grace.value_or(30s)),
+    : grace(config.grace.value_or(resident::default_grace)),
       engine_(std::move(engine)),
+      start_line_(resident::describe_start(engine_->url(), config.subscriptions)),
       workers_(std::make_shared<resident::Workers>(resident::Workers::Options{
           grace, [flag = is_stopping_] { return flag->load(); }, engine_->settlements,
           [log = engine_->log](const std::string& text) {
               log->add({LogLevel::warning, text});
           }})),
       broker_(broker_without_deadline(*engine_)) {
-    for (const auto& entry : config.subscriptions) subscribe(entry, drains);
+    std::map<resident::PoolKey, std::shared_ptr<resident::ClaimLimit>> limits;
+    for (const auto& entry : config.subscriptions) {
+        auto& limit = limits[resident::pool_of(entry)];
+        if (!limit)
+            limit = std::make_shared<resident::ClaimLimit>(resident::pool_size_of(entry), false);
+        workers_->report_to(limit);
+        subscribe(entry, limit, drains);
+    }
     for (const auto& entry : config.limits) broker_->limit(engine_->table(), entry.limit);
     for (const auto& entry : config.schedules) {
         if (!engine_->test_broker()) broker_->schedule(engine_->table(), entry.schedule);
     }
 }
 
-void Worker::subscribe(const Config::Subscription& entry, bool drains) {
+void Worker::subscribe(
+    const Config::Subscription& entry, const std::shared_ptr<resident::ClaimLimit>& limit,
+    bool drains) {
     const auto table = std::make_shared<resident::JobTable>(*broker_, engine_->table());
     Kinds kinds;
     for (const auto& kind : entry.kinds)
         resident::without_timeout(kind).apply_to(
-            kinds.add(kind.name, workers_->handler(kind.name, kind, table)));
+            kinds.add(kind.name, workers_->handler(kind.name, kind, table, limit)));
     const auto subscription = resident::without_timeout(entry).apply_to(
         broker_->subscribe(engine_->table(), entry.queue, kinds));
     subscription.drain(drains);
+    limit->apply_to(worker_limit_of(*broker_, subscription));
     if (engine_->test_broker())
         subscription.readiness_check([this] { wait_while_suspended(); }, false);
 }
@@ -96,6 +109,7 @@ std::vector<platform::Descriptor> Worker::start(std::size_t workers) {
             std::make_shared<resident::Worker>(platform::Descriptor(ends[1]), process, 0));
     }
     broker_->start();
+    if (!engine_->test_broker()) engine_->log->add({LogLevel::info, start_line_});
     engine_->share_pool_of(*broker_);
     for (const auto& worker : ours) workers_->add(worker);
     const std::lock_guard lock(mutex_);

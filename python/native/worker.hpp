@@ -33,10 +33,13 @@ public:
     const std::chrono::milliseconds grace;
 
 private:
-    void subscribe(const Config::Subscription& entry, bool drains);
+    void subscribe(
+        const Config::Subscription& entry, const std::shared_ptr<cli::resident::ClaimLimit>& limit,
+        bool drains);
     void wait_while_suspended();
 
     const std::shared_ptr<Engine> engine_;
+    const std::string start_line_;
     const std::shared_ptr<std::atomic<bool>> is_stopping_ = std::make_shared<std::atomic<bool>>();
     const std::shared_ptr<cli::resident::Workers> workers_;
 

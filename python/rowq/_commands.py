@@ -21,7 +21,7 @@ from ._options import OPTIONS, Option
 from ._plan import Plan
 from ._reload import run_as_child
 from ._worker import Worker, WorkerOptions, prepare_worker
-from ._worker_process import STOP_SIGNALS, serve
+from ._worker_process import serve, stop_signals
 
 _WORKER_FLAGS = [one.name for one in dataclasses.fields(WorkerOptions)]
 _SUPERVISOR_FLAGS = ["threads", "coroutines", "max_jobs", "max_memory", "kill_after"]
@@ -175,7 +175,7 @@ def run_worker_command(
 
     Without `command`, the supervisor replaces the running program, so the call returns only after
     an error, or with `--in-process` or `--reload`. It returns the exit status.
-    Call it on the main thread. It handles SIGINT and SIGTERM, and prints rowq's errors.
+    Call it on the main thread. It handles SIGINT, SIGTERM and SIGHUP, and prints rowq's errors.
     """
     inherited = inherited_options()
     try:
@@ -214,14 +214,12 @@ def _run_in_process(app: App, options: dict[str, Any]) -> int:
     if given := [name for name in _SUPERVISOR_FLAGS if options[name] is not None]:
         raise ConfigError(f"--{given[0].replace('_', '-')} needs the supervisor: omit --in-process")
     signals: list[int] = []
-
-    def note(number: int, _: object) -> None:
-        signals.append(number)
-        signal.signal(number, signal.SIG_DFL)  # a second one ends the process at once
-
     with Worker(app, WorkerOptions(**{name: options[name] for name in _WORKER_FLAGS})) as worker:
-        for number in STOP_SIGNALS:
-            signal.signal(number, note)
+        for number in stop_signals():
+            signal.signal(number, lambda received, _: signals.append(received))
         while not (signals or worker.wait(0.1)):
             pass
+        if signals:  # a second signal ends the process at once, unless it is SIGHUP
+            for number in signal.SIGINT, signal.SIGTERM:
+                signal.signal(number, signal.SIG_DFL)
     return os.EX_OK

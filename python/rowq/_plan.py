@@ -57,6 +57,7 @@ class Plan:
         """Gives the coroutines, or else the other tasks, a resident command.
 
         A queue whose tasks are all of the other sort adds no processes to it. 0 means one process.
+        Claims follow a subscription's own command, so a queue of one sort names that sort's.
         """
         sorts: dict[str, set[bool]] = {}
         for one in self._app._handlers.values():
@@ -69,9 +70,12 @@ class Plan:
         )
         processes = max(math.ceil(workers / workers_each), 1) if workers_each else 1
         for entry in self.document["subscription"]:
-            for kind in entry["kind"]:
-                if self._handlers[kind["name"]].is_async == is_async:
-                    kind.update(handler, resident=True, processes=processes)
+            kinds = entry["kind"]
+            users = [one for one in kinds if self._handlers[one["name"]].is_async == is_async]
+            if len(users) < len(kinds) and sorts.get(entry["queue"], anywhere) == {is_async}:
+                users.append(entry)
+            for one in users:
+                one.update(handler, resident=True, processes=processes)
 
     def text(self) -> str:
         entries = self.document.items()

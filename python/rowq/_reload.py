@@ -12,7 +12,7 @@ from typing import Any
 
 from ._errors import ConfigError
 from ._launcher import Launcher
-from ._worker_process import STOP_SIGNALS
+from ._worker_process import stop_signals
 
 
 def run_as_child(launcher: Launcher, reloads: bool) -> int:
@@ -21,12 +21,12 @@ def run_as_child(launcher: Launcher, reloads: bool) -> int:
     changes = _watch(stopping) if reloads else None
     child = None
 
-    def stop(*_: object) -> None:
+    def stop(number: int, _: object) -> None:
         stopping.set()
-        if child:
-            child.terminate()
+        if child:  # it never counts SIGHUP as a second signal
+            child.send_signal(signal.SIGHUP if number == signal.SIGHUP else signal.SIGTERM)
 
-    before = {number: signal.signal(number, stop) for number in STOP_SIGNALS}
+    before = {number: signal.signal(number, stop) for number in stop_signals()}
     try:
         while not stopping.is_set():
             with launcher.child_supervisor() as child:

@@ -17,9 +17,14 @@ from ._task_runner import TaskRunner
 from ._threads import Reader, Threads
 from ._worker import refuse_green_threads
 
-STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 # Few programs use it, and it is harmless while it has no handler.
 _INTERRUPT_SIGNAL = signal.SIGURG
+
+
+def stop_signals() -> list[signal.Signals]:
+    """Returns the signals that begin a shutdown. SIGHUP is one unless ignored, as under nohup."""
+    is_ignored = signal.getsignal(signal.SIGHUP) == signal.SIG_IGN
+    return [signal.SIGINT, signal.SIGTERM, *([] if is_ignored else [signal.SIGHUP])]
 
 
 def serve(app: App, threads: int) -> None:
@@ -77,21 +82,21 @@ def _leave_stopping_to_parent() -> None:
 
     It may get a signal at once, while it still has this process's handlers.
     """
-    forking = threading.local()
+    forking, numbers = threading.local(), stop_signals()
 
     def block() -> None:
-        forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
+        forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, numbers)
 
     def unblock() -> None:
         signal.pthread_sigmask(signal.SIG_SETMASK, forking.mask)
 
     def restore_defaults() -> None:
-        for number in STOP_SIGNALS:
+        for number in numbers:
             signal.signal(number, signal.SIG_DFL)
         unblock()
 
     os.register_at_fork(before=block, after_in_parent=unblock, after_in_child=restore_defaults)
-    for number in STOP_SIGNALS:
+    for number in numbers:
         signal.signal(number, lambda *_: None)
 
 

@@ -6,6 +6,7 @@ import random
 import re
 import signal
 import subprocess
+import time
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -179,6 +180,95 @@ def test_a_signal_lets_running_tasks_finish(work, push, number, flags):
         os.kill(pid, number)
     assert worker.wait(SOON) == 0
     assert (running.status().state, later.show().state) == ("done", "due")
+
+
+@pytest.mark.parametrize("flags", [[], ["--in-process"], ["--reload"]])
+def test_sighup_begins_a_stop_and_is_never_a_second_signal(work, push, flags):
+    job = push("wait", name="running")
+    inherited = signal.signal(signal.SIGHUP, signal.SIG_DFL)  # the tests may run under nohup
+    worker = work("--workers", 1, *flags)
+    signal.signal(signal.SIGHUP, inherited)
+    [(_, process, _)] = eventually(runs)
+    worker.send_signal(signal.SIGHUP)
+    eventually(lambda: "stopping" in Path("log").read_text())
+    for pid in process, worker.pid:
+        os.kill(pid, signal.SIGHUP)
+    Path("go").touch()
+    assert worker.wait(SOON) == 0
+    assert (job.status().state, len(runs())) == ("done", 1)
+
+
+@on("postgres")
+@pytest.mark.parametrize("flags", [[], ["--in-process"]])
+def test_the_start_is_logged_once_and_without_the_password(work, url, monkeypatch, flags):
+    password = urlsplit(url).password or "secret"
+    monkeypatch.setenv("ROWQ_DB", f"{url}&password={password}")
+    assert work("--queue=a", "--queue=b", "--workers", 2, "--drain", *flags).wait(SOON) == 0
+    started, stopping, *_ = (log := Path("log").read_text()).splitlines()
+    assert re.search(r"starting: database postgres\S+; queues a, b; 2 workers$", started)
+    assert "stopping" in stopping
+    assert f"={password}" not in log and f":{password}@" not in log
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("flags", [[], ["--threads", 2], ["--in-process"]])
+def test_a_task_that_ignores_the_stop_is_given_back_before_kubernetes_kills(work, push, flags):
+    job = push("ignore_the_stop")
+    worker = work("--workers", 1, *flags)
+    eventually(runs)
+    began = time.monotonic()
+    worker.terminate()
+    assert worker.wait(SOON) == 0
+    assert 20 <= time.monotonic() - began < 30
+    assert (job.show().state, job.show().attempt) == ("due", 1)
+
+
+def test_jobs_are_claimed_only_for_processes_that_have_loaded(app, start):
+    Path("slow.py").write_text("""
+import os, time
+from worker_tasks import app
+@app.on_worker_start
+def load():
+    try:
+        os.mkdir(os.environ["ROWQ_WORKERS"])  # the process of the coroutines has another number
+    except FileExistsError:
+        time.sleep(600)
+""")
+    first, *others = [app.external("wait").push(name=name) for name in "abc"]
+    start("rowq-worker", "slow", "--workers", 3)
+    eventually(runs)
+    assert [job.show().state for job in (first, *others)] == ["running", "due", "due"]
+
+
+def test_coroutines_do_not_wait_for_the_process_of_their_death_hook(app, start):
+    Path("hooked.py").write_text("""
+import asyncio, rowq
+app, together = rowq.App(), asyncio.Barrier(3)
+@app.task(kind="meet", on_death=lambda event: None)
+async def meet():
+    await together.wait()
+""")
+    app.push_many([app.external("meet").prepare()] * 3)
+    command("rowq-worker", "hooked", "--workers", 3, "--drain")
+
+
+@pytest.mark.parametrize("flags", [[], ["--reload"]])
+def test_worker_processes_get_the_sitecustomize_of_a_wrapper(app, start, monkeypatch, flags):
+    Path("wrapper").mkdir()
+    Path("wrapper/sitecustomize.py").write_text("""
+import builtins, os
+builtins.is_instrumented = True
+os.environ["PYTHONPATH"] = os.environ["PYTHONPATH"].partition(":")[2]  # as OpenTelemetry does
+""")
+    Path("traced.py").write_text("""
+import builtins, os, rowq
+app = rowq.App()
+app.task(lambda: [hasattr(builtins, "is_instrumented"), os.environ["PYTHONPATH"]], kind="look")
+""")
+    job = app.external("look").using(keep_result=True).push()
+    monkeypatch.setenv("PYTHONPATH", f"{Path('wrapper').resolve()}:/other")
+    start("rowq-worker", "traced", "--workers", 1, *flags)
+    assert job.result(SOON) == [True, "/other"]
 
 
 def test_no_task_outlives_a_killed_supervisor(work, push):

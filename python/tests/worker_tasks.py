@@ -169,6 +169,14 @@ def finish_when_asked():
     wait_until_asked()
 
 
+@app.task(kind="ignore_the_stop")
+def ignore_the_stop():
+    note("running")
+    while True:
+        with contextlib.suppress(BaseException):
+            time.sleep(600)
+
+
 def forever(action):
     while True:
         with contextlib.suppress(Exception):

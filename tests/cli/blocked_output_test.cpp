@@ -44,8 +44,13 @@ protected:
         EXPECT_EQ(program.wait().status, status);
     }
 
-    void expect_stop_during_job(const std::string& options, int jobs_left) {
-        const auto worker = start("exec " + work(options));
+    // The pipe has room for the line that the worker logs at its start, and the job fills it again.
+    void expect_stop_during_job(
+        const std::string& command, const std::string& options, int jobs_left) {
+        std::string page(4'096, '\n');
+        ASSERT_GT(::read(pipe_.get(), page.data(), page.size()), 0);
+        const std::string fill = "dd if=/dev/zero of=full bs=1 oflag=nonblock 2>/dev/null; ";
+        const auto worker = start("exec " + work("--exec '" + fill + command + "' " + options));
         ASSERT_TRUE(eventually_says("ran", 1));
         expect_graceful_stop(*worker);
         EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), jobs_left);
@@ -63,24 +68,22 @@ TEST_P(BlockedOutput, log_at_startup) {
     expect_graceful_stop(*start("exec " + work("-v --exec true 2>full")));
 }
 
-TEST_P(BlockedOutput, log_of_a_failure) {
-    expect_stop_during_job("--exec 'echo >ran; false' 2>full", 1);
-}
+TEST_P(BlockedOutput, log_of_a_failure) { expect_stop_during_job("echo >ran; false", "2>full", 1); }
 
 TEST_P(BlockedOutput, standard_error_of_a_command) {
-    expect_stop_during_job("--grace 1h --exec 'echo >ran; seq 50000 >&2' 2>full", 0);
+    expect_stop_during_job("echo >ran; seq 50000 >&2", "--grace 1h 2>full", 0);
 }
 
 TEST_P(BlockedOutput, json_log_of_a_command) {
-    expect_stop_during_job("--log-format json --exec 'echo >ran; printf a >&2' 2>full", 0);
+    expect_stop_during_job("echo >ran; printf a >&2", "--log-format json 2>full", 0);
 }
 
 TEST_P(BlockedOutput, standard_output_of_a_command) {
-    expect_stop_during_job("--grace 0s --exec 'echo >ran; yes' &>full", 1);
+    expect_stop_during_job("echo >ran; yes", "--grace 0s &>full", 1);
 }
 
 TEST_P(BlockedOutput, standard_output_of_a_command_that_has_ended) {
-    expect_stop_during_job("--grace 1h --exec 'cat; echo >ran' >full", 1);
+    expect_stop_during_job("cat; echo >ran", "--grace 1h >full", 1);
 }
 
 TEST_P(BlockedOutput, json_events) {

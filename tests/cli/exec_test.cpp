@@ -139,10 +139,10 @@ TEST_P(Commands, that_fail_to_start_spend_no_attempt) {
         const auto worker = start(
             "exec " + refused(what, error) +
             work("--max-attempts 1 --dead-letter failed --exec 'echo >>seen' 2>" + log));
-        ASSERT_TRUE(eventually_says(log, 3)); // the worker keeps retrying
+        ASSERT_TRUE(eventually_says(log, 4)); // the worker keeps retrying
         worker->signal(SIGTERM);
         EXPECT_EQ(worker->wait().status, 0);
-        EXPECT_NE(lines(log)[0].find("keeps its attempt"), std::string::npos) << lines(log)[0];
+        EXPECT_NE(lines(log)[1].find("keeps its attempt"), std::string::npos) << lines(log)[1];
     }
     EXPECT_EQ(run(work("--drain --exec 'echo $ROWQ_ATTEMPT >>seen'")).status, 0);
     EXPECT_EQ(lines("seen"), std::vector<std::string>{"1"});

@@ -61,6 +61,12 @@ class ResidentTest(unittest.TestCase):
     def outcomes(self, job, count=1):
         return [(run["outcome"], run["attempt"]) for run in self.runs(job, count)]
 
+    def assert_no_attempt_is_lost(self, job):
+        """A job that was claimed for a worker that has just gone is given back first."""
+        self.result(job)
+        eventually(lambda: ("succeeded", 1) in self.outcomes(job))
+        self.assertLessEqual(set(self.outcomes(job)), {("interrupted", 1), ("succeeded", 1)})
+
     def work(self, *options, command=None):
         return self.start("--exec", command or self.command, "--resident", "--poll-interval", "50ms", *options)
 

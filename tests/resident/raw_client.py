@@ -8,6 +8,8 @@ import sys
 import threading
 import time
 
+pong_delays = []  # seconds; a job may add one
+
 
 def note(name, pid=None):
     with open("notes", "a") as notes:
@@ -35,6 +37,7 @@ def serve():
     send("hello", **{"version": 1, "future": [{}]} | json.loads(sys.argv[1] if sys.argv[1:] else "{}"))
     for message in messages:
         if message["type"] == "ping":
+            time.sleep(sum(pong_delays))
             send("pong")
         elif message["type"] == "settled":
             note(f"settled:{message['id']}:{message['outcome']}:{'payload' in message}")
@@ -46,6 +49,11 @@ def serve():
 
 if os.path.exists("broken"):
     sys.exit("cannot load")
+if os.path.exists("slow"):  # all processes but the first are still loading
+    try:
+        os.mkdir("first")
+    except FileExistsError:
+        block("loading")
 note("start")
 threads = [threading.Thread(target=serve) for _ in range(int(os.environ["ROWQ_WORKERS"]) - 1)]
 for thread in threads:

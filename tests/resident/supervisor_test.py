@@ -8,6 +8,7 @@ import signal
 import stat
 import subprocess
 import sys
+import time
 import unittest
 import urllib.error
 import urllib.request
@@ -52,7 +53,7 @@ class Protocol(ResidentTest):
         self.push("a", "send('outcome', outcome='ack')")
         job = self.push("a", "note('ran')")
         self.work("--drain").wait(SOON)
-        self.assertEqual(self.outcomes(job), [("succeeded", 1)])
+        self.assert_no_attempt_is_lost(job)
         self.assertEqual(self.noted("ran"), self.noted("start", 2))
         self.assertIn('it has sent "outcome" while it had no job', self.log())
 
@@ -161,7 +162,7 @@ class Stopping(ResidentTest):
         self.assertEqual(self.outcomes(first), [("succeeded", 1)])
         os.kill(self.noted("first"), signal.SIGSTOP)
         for job in [self.push("a", "pass") for _ in range(3)]:
-            self.assertEqual(self.outcomes(job), [("succeeded", 1)])
+            self.assert_no_attempt_is_lost(job)
         os.kill(self.noted("first"), signal.SIGKILL)
 
     def test_a_process_that_was_signalled_is_not_reused(self):
@@ -240,6 +241,163 @@ class Replacement(ResidentTest):
         eventually(is_ready)
 
 
+class Claims(ResidentTest):
+    """Only the first process connects, until the test unblocks "loading"."""
+
+    def setUp(self):
+        super().setUp()
+        (self.folder / "slow").touch()
+
+    def events(self, type):
+        lines = [json.loads(line) for line in self.log().split("\n")[:-1] if line.startswith('{"event"')]
+        return [str(one["id"]) for one in lines if one["event"] == type]
+
+    def configure(self, subscriptions):
+        defaults = f'table = "{self.table}"\nexec = "{self.command}"\nresident = true\npoll_interval = "50ms"'
+        (self.folder / "rowq.toml").write_text(f"[defaults]\n{defaults}\n{subscriptions}")
+        return self.start("--config", "rowq.toml", "--json")
+
+    def test_jobs_and_slots_stay_free_for_other_hosts(self):
+        self.rowq("limit", "--concurrency", 3)
+        first, *others = [self.push("a", "block('job')") for _ in range(3)]
+        self.work("--workers", 4, "--json")
+        self.noted("job"), self.noted("loading", 3)
+        self.assertEqual(self.events("started"), [first])
+        self.start("--exec", "true", "--poll-interval", "50ms")
+        for job in others:
+            self.assertEqual(self.outcomes(job), [("succeeded", 1)])
+
+    def test_each_worker_gets_a_job_once_it_has_connected(self):
+        jobs = [self.push("a", "block('job')") for _ in range(3)]
+        self.work("--workers", 3, "--json")
+        self.noted("job"), self.noted("loading", 2)
+        self.assertEqual(self.events("started"), jobs[:1])
+        self.unblock("loading")
+        self.noted("job", 3)
+        self.unblock("job")
+        for job in jobs:
+            self.assertEqual(self.outcomes(job), [("succeeded", 1)])
+
+    def test_a_pool_keeps_its_priorities(self):
+        jobs = {queue: [self.push("a", "pass", "--queue", queue) for _ in range(4)] for queue in ("bulk", "urgent")}
+        worker = self.work("--queue", "urgent", "--queue", "bulk", "--workers", 4, "--json", "--drain")
+        self.assertEqual(worker.wait(SOON), 0)
+        self.assertEqual(self.events("started"), jobs["urgent"] + jobs["bulk"])
+
+    def test_subscriptions_share_the_workers_that_have_connected(self):
+        self.push("a", "block('job')")
+        self.configure('[[subscription]]\nworkers = 2\n[[subscription]]\nqueue = "other"\nworkers = 2')
+        self.noted("job")
+        later = self.push("a", "pass", "--queue", "other")
+        self.rowq("work", "--queue", "other", "--exec", "true", "--drain")
+        self.assertNotIn(later, self.events("started"))
+        last = self.push("a", "pass", "--queue", "other")
+        self.unblock("job")
+        self.assertEqual(self.outcomes(last), [("succeeded", 1)])
+
+    def test_nothing_is_claimed_while_a_successor_loads(self):
+        first, *others = [self.push("a", "pass") for _ in range(3)]
+        worker = self.work("--max-jobs", 1, "--json", "--drain")
+        self.noted("loading")
+        self.rowq("work", "--exec", "true", "--drain")
+        self.assertEqual(worker.wait(SOON), 0)  # a drain needs no worker to end
+        self.assertEqual(self.events("started"), [first])
+
+    def test_a_stop_needs_no_worker(self):
+        worker = self.work()
+        self.result(self.push("a", "pass"))
+        self.kill(self.noted("start"))
+        self.noted("loading")
+        job = self.push("a", "pass")
+        worker.terminate()
+        self.assertEqual(worker.wait(SOON), 0)
+        self.assertEqual(self.rowq("--json", "history", job), b"")
+
+    def test_a_worker_that_is_slow_to_answer_gets_its_job(self):
+        self.work()
+        self.result(self.push("a", "pong_delays.append(0.3)"))
+        self.assert_no_attempt_is_lost(self.push("a", "pass"))
+
+    def test_a_job_is_given_back_if_its_worker_is_frozen(self):
+        self.work("--json")
+        self.result(self.push("a", "pass"))
+        os.kill(self.noted("start"), signal.SIGSTOP)
+        began, job = time.monotonic(), self.push("a", "pass")
+        self.assertEqual(self.outcomes(job), [("interrupted", 1)])
+        self.assertLess(time.monotonic() - began, 9)
+        self.rowq("work", "--exec", "true", "--drain")
+        self.assertEqual(self.events("started").count(job), 1)
+
+
+class ClaimsWithRowLocks(Claims):
+    claim = "row-lock"
+
+
+class ClaimsWithAdvisoryLocks(Claims):
+    claim = "advisory"
+
+
+class Service(ResidentTest):
+    def test_the_start_and_the_stop_are_logged_once(self):
+        self.rowq("work", "--exec", "true", "--drain", "--quiet")
+        worker = self.work("--queue", "mail", "--queue", "default", "--workers", 2)
+        eventually(lambda: "starting" in self.log())
+        worker.terminate()
+        self.assertEqual(worker.wait(SOON), 0)
+        started, stopping, _ = self.log().splitlines()
+        self.assertRegex(started, r"starting: database sqlite:\S*rowq.db; queues mail, default; 2 workers$")
+        self.assertIn("stopping", stopping)
+
+    def test_sighup_begins_a_stop_and_is_never_a_second_signal(self):
+        self.addCleanup(signal.signal, signal.SIGHUP, signal.signal(signal.SIGHUP, signal.SIG_DFL))
+        for first in signal.SIGHUP, signal.SIGTERM:
+            job = self.push("a", f"note('{first}'); next(messages); block('asked{first}')")
+            worker = self.work()
+            self.noted(str(first))
+            worker.send_signal(first)
+            self.noted(f"asked{first}")
+            worker.send_signal(signal.SIGHUP)
+            self.unblock(f"asked{first}")
+            self.assertEqual(worker.wait(SOON), 0)
+            self.assertEqual(self.outcomes(job), [("succeeded", 1)])
+
+    def test_sighup_stays_ignored_under_nohup(self):
+        self.addCleanup(signal.signal, signal.SIGHUP, signal.signal(signal.SIGHUP, signal.SIG_IGN))
+        worker = self.work()
+        for _ in range(3):
+            self.result(self.push("a", "pass"))
+            worker.send_signal(signal.SIGHUP)
+        self.assertNotIn("stopping", self.log())
+
+    def test_a_missing_program_is_refused_before_any_job_runs(self):
+        job = self.push("a")
+        (self.folder / "plain.sh").touch()
+        (self.folder / "folder").mkdir()
+        for command in "./missing.sh", " ./missing.sh -v", "./plain.sh", "./folder":
+            for mode in ["--drain"], ["--id", job], ["--check"]:
+                said = self.rowq("work", "--exec", command, "--max-attempts", 1, *mode, status=2)
+                self.assertIn("is missing or not executable", said)
+        (self.folder / "rowq.toml").write_text(
+            f'[[subscription]]\ntable = "{self.table}"\nmax_attempts = 1\nkind = [{{ name = "a", exec = "./gone" }}]')
+        self.assertIn("gone is missing", self.rowq("work", "--config", "rowq.toml", "--drain", status=1))
+        self.rowq("work", "--exec", "true || ./missing.sh", "--drain")
+        self.assertEqual(self.outcomes(job), [("succeeded", 1)])
+
+
+class DefaultGrace(ResidentTest):
+    def test_a_job_that_ignores_the_stop_is_given_back_before_kubernetes_kills(self):
+        jobs = [self.push(kind, "block('job')") for kind in "ab"]
+        shell = "trap '' TERM; echo job $$ >>notes; sleep 600"
+        workers = [self.work("--kind", "a"), self.start("--kind", "b", "--exec", shell)]
+        self.noted("job", 2)
+        began = time.monotonic()
+        for worker in workers:
+            worker.terminate()
+        self.assertEqual([worker.wait(SOON) for worker in workers], [0, 0])
+        self.assertTrue(20 <= time.monotonic() - began < 30)
+        self.assertEqual([self.outcomes(job) for job in jobs], [[("interrupted", 1)]] * 2)
+
+
 class Configuration(ResidentTest):
     def test_queues_share_the_processes_of_a_command(self):
         (self.folder / "rowq.toml").write_text(f"""
@@ -271,6 +429,7 @@ kind = [{{ name = "a", exec = "{self.command}", resident = true }}, {{ name = "b
         self.result(self.push("b"))
         (self.folder / "broken").touch()
         self.kill(self.noted("start"))
+        eventually(lambda: "cannot load" in self.log())
         waiting = self.push("a", "pass")
         self.result(self.push("b"))
         self.assertEqual(self.outcomes(waiting)[0], ("snoozed", 1))

@@ -182,4 +182,17 @@ TEST_F(SchedulerTest, a_pause_releases_waiting_jobs_and_those_of_a_claim_in_prog
     EXPECT_EQ(perform_releases(), 1U);
 }
 
+TEST_F(SchedulerTest, holds_no_job_for_a_missing_worker) {
+    start(10);
+    EXPECT_GT(claim({{}, {}, {}}).limit, 2U);
+    scheduler->limit_workers(1);
+    const auto surplus = std::get<Scheduler::Release>(scheduler->next(now)).jobs;
+    EXPECT_EQ(surplus.size(), 2U);
+    for (const auto& job : surplus) scheduler->job_done(*job, Scheduler::Feedback::none, now);
+    const auto task = run();
+    EXPECT_EQ(scheduler->next_action_time(now), Scheduler::Time::max());
+    finish(task);
+    EXPECT_EQ(claim({{}}).limit, 1U);
+}
+
 }} // namespace rowq::detail::consume

@@ -30,6 +30,8 @@ protected:
         start(size, {.priority = 0}, {.priority = 1}, fifo);
     }
 
+    void limit_workers(std::size_t usable) { pool_->limit_workers(usable); }
+
     Scheduler::Action next(Scheduler& scheduler) {
         pool_->rebalance(scheduler, now);
         return scheduler.next(now);
@@ -160,6 +162,30 @@ TEST_F(SharedPoolTest, a_prefetched_job_leaves_the_next_free_worker_to_a_more_ur
     deliver(*high, claim(*high), 1);
     EXPECT_TRUE(waits(*low));
     EXPECT_EQ(run(*high).size(), 1U);
+}
+
+TEST_F(SharedPoolTest, gives_its_only_usable_worker_to_the_most_urgent_queue) {
+    start_by_priority(4);
+    limit_workers(1);
+    EXPECT_TRUE(waits(*low));
+    const auto request = claim(*high);
+    EXPECT_EQ(request.limit, 1U);
+    deliver(*high, request, 1);
+    const auto task = run(*high);
+    EXPECT_TRUE(waits(*high));
+    EXPECT_TRUE(waits(*low));
+    finish(*high, task);
+    EXPECT_TRUE(waits(*low));
+    EXPECT_EQ(claim(*high).limit, 1U);
+}
+
+TEST_F(SharedPoolTest, releases_the_jobs_whose_workers_have_gone_during_their_claim) {
+    start_by_priority(4);
+    const auto request = claim(*high);
+    limit_workers(1);
+    deliver(*high, request, 4);
+    EXPECT_EQ(std::get<Scheduler::Release>(next(*high)).jobs.size(), 3U);
+    EXPECT_EQ(run(*high).front()->id(), Id(1));
 }
 
 }} // namespace rowq::detail::consume

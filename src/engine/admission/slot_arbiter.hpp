@@ -39,6 +39,8 @@ public:
     // Adds a member. Smaller priorities go first.
     void add(int priority, int weight);
 
+    void resize(std::size_t slots) noexcept { slots_ = slots; }
+
     // Updates `granted`. `uses` has one element per member, in the order of the calls to add().
     void grant(std::span<SlotUse> uses) noexcept;
 

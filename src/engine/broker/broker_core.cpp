@@ -184,6 +184,15 @@ std::deque<consume::SubscriptionConfig> BrokerCore::subscriptions() {
     return subscriptions_;
 }
 
+std::shared_ptr<consume::WorkerLimit> BrokerCore::worker_limit_of(
+    const SubscriptionOptions& options) {
+    const std::lock_guard lock(mutex_);
+    for (const auto& config : subscriptions_) {
+        if (config.options.get() == &options) return config.worker_limit;
+    }
+    throw Error(ErrorCode::invalid_config, "the subscription belongs to another broker");
+}
+
 void BrokerCore::keep_only(consume::SubscriptionConfig config, std::shared_ptr<Observer> observer) {
     const std::lock_guard lock(mutex_);
     close_inboxes();
@@ -255,7 +264,10 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
             [this](const auto& poll) { router_->poller().claim_returned(poll); },
             platform::signal_mask()},
         pools.get_or_create(config.options->worker_pool));
-    consumer->reporter().report({.type = Event::Type::opened});
+    auto place = "in " + database_->name();
+    if (const auto workers = config.options->workers; !config.options->inbox)
+        place += fmt::format(" with {} worker{}", workers, workers == 1 ? "" : "s");
+    consumer->reporter().report({.type = Event::Type::opened, .text = place});
     for (const auto& warning : opened.warnings) consumer->reporter().warn(warning.text());
     return consumer;
 } catch (const Error& error) {

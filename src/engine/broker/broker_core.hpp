@@ -81,6 +81,8 @@ public:
 
     void add(consume::SubscriptionConfig config);
     void declare(const TableSpec& table, const broker::Declaration& declaration);
+    [[nodiscard]] std::shared_ptr<consume::WorkerLimit> worker_limit_of(
+        const SubscriptionOptions& options);
     void check();
     void start();
     void run();

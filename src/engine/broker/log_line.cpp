@@ -86,7 +86,10 @@ std::string describe_routine_event(const Event& event) {
 std::string describe_event(const Event& event) {
     const std::string job = job_name(event);
     switch (event.type) {
-    case Event::Type::opened: return fmt::format("reading table {}", event.table);
+    case Event::Type::opened:
+        return fmt::format(
+            "reading table {}{}{}", event.table, event.text.empty() ? "" : " ", event.text);
+    case Event::Type::stopping: return "stopping: no more jobs are claimed";
     case Event::Type::warning: return fmt::format("warning: {}", event.text);
     case Event::Type::lost:
         return fmt::format(
@@ -219,6 +222,7 @@ LogLevel log_level_of(const Event& event) noexcept {
     case Event::Type::expired:
     case Event::Type::timed_out: return LogLevel::warning;
     case Event::Type::opened:
+    case Event::Type::stopping:
     case Event::Type::paused:
     case Event::Type::resumed:
     case Event::Type::reconnected:

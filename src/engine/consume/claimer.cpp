@@ -51,6 +51,7 @@ void Claimer::check_readiness() {
 }
 
 Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
+    if (claim.limit == 0) return Scheduler::ClaimResult{};
     if (config_.options->readiness_check) check_readiness();
     const Time sent = queue_.timeline.now();
     const Timestamp began = queue_.clock.now();

@@ -46,9 +46,9 @@ Consumer::Consumer(
     const auto unused = std::make_shared<std::promise<void>>(); // libc++ copies the deleter
     completer_unused_ = unused->get_future();
     completer_handle_.reset(&completer_, [unused](Completer*) { unused->set_value(); });
-    const std::lock_guard lock(mutex_);
-    if (pool_)
+    if (const std::lock_guard lock(mutex_); pool_)
         pool_->add(scheduler_, config.options->pool_share, [this](Time now) { wake_threads(now); });
+    config.worker_limit->listen([this](std::size_t usable) { limit_workers(usable); });
 }
 
 Consumer::~Consumer() {
@@ -89,6 +89,7 @@ claim::ClaimCallbacks Consumer::claim_callbacks() {
 void Consumer::start() {
     if (outlet_) inbox_->open(*outlet_);
     const std::lock_guard lock(mutex_);
+    has_started_ = true;
     if (workers_.size() == 0) workers_.start_worker(); // a wake-up may have started one already
 }
 
@@ -291,6 +292,16 @@ void Consumer::set_suspended(bool suspended) {
     dispatch(now);
 }
 
+void Consumer::limit_workers(std::size_t usable) {
+    const std::lock_guard lock(mutex_);
+    if (pool_)
+        pool_->limit_workers(usable);
+    else
+        scheduler_.limit_workers(
+            usable < config_.options->workers ? std::optional(usable) : std::nullopt);
+    if (has_started_) dispatch(queue_.timeline.now());
+}
+
 void Consumer::set_paused(bool paused, const admission::Admission::Names& groups) {
     Lock lock(mutex_);
     const bool was_paused = admission_.paused();
@@ -449,6 +460,7 @@ void Consumer::wait_for_settlements(runtime::Deadline deadline) {
 
 void Consumer::join() {
     if (!completer_handle_) return;
+    config_.worker_limit->listen({});
     stop_scheduling();
     interrupt_handlers();
     release_unstarted();

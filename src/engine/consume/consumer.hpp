@@ -127,6 +127,8 @@ private:
 
     [[nodiscard]] claim::ClaimCallbacks claim_callbacks();
 
+    void limit_workers(std::size_t usable);
+
     // Members that take a Lock are called with it held and release it while they do I/O.
     void work();
     void run_task(Lock& lock, JobList jobs);
@@ -177,7 +179,7 @@ private:
     std::condition_variable changed_;
     Scheduler scheduler_;
     WorkerThreads workers_;
-    bool has_claimed_ = false;
+    bool has_started_ = false, has_claimed_ = false;
     const SharedScheduler shared_{
         mutex_, scheduler_, pool_.get(), [this](Time now) { dispatch(now); }};
     Wakeups wakeups_;

@@ -109,6 +109,12 @@ void JobIndex::release_waiting() {
         release_tasks(*tasks, [](const Task&) { return true; });
 }
 
+void JobIndex::release_ready_beyond(std::size_t count) {
+    for (; ready_.size() > count; ready_.pop_back()) {
+        for (const auto& job : ready_.back().jobs) release(job);
+    }
+}
+
 void JobIndex::release_stale(Time cutoff, Time now) {
     const auto lost = [](const Task& task) { return task.jobs.front()->lost(); };
     release_tasks(ready_, [&](const Task& task) {

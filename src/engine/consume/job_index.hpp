@@ -37,6 +37,8 @@ public:
 
     // Marks all jobs that have not started for release; take_releases() then returns them.
     void release_waiting();
+    // Likewise for the ready tasks behind the first `count`.
+    void release_ready_beyond(std::size_t count);
     // Marks unstarted jobs for release if their claim is lost, they became ready before `cutoff`,
     // or their time to start has passed.
     void release_stale(Time cutoff, Time now);

@@ -46,6 +46,7 @@ Scheduler::Scheduler(const SchedulerConfig& config)
 // Acts if next_start_time() or next_claim_time() has arrived; otherwise waits for the earlier one.
 Scheduler::Action Scheduler::next(Time now) {
     if (jobs_.next_is_overdue(now)) release_stale(now);
+    jobs_.release_ready_beyond(room_in_worker_limit());
     if (jobs_.has_releases()) return Release{jobs_.take_releases()};
     if (stopping_) return Exit{};
     const Time start_time = next_run_time();
@@ -61,6 +62,7 @@ Scheduler::Action Scheduler::next(Time now) {
 }
 
 Scheduler::Time Scheduler::next_action_time(Time now) const noexcept {
+    if (jobs_.ready_tasks() > room_in_worker_limit()) return now;
     const Time start_time = next_run_time();
     return start_time <= now ? start_time : std::min(start_time, next_claim_time());
 }
@@ -83,6 +85,7 @@ Scheduler::Time Scheduler::next_claim_time() const noexcept {
 Scheduler::Time Scheduler::next_claim_time_if_granted() const noexcept {
     if (!is_open()) return Time::max();
     Time time = pacer_.next_claim(claims_);
+    if (worker_limit_ == 0U && config_.drains && idle()) return time;
     if (time == Time::max() || claim_budget() == 0) return Time::max();
     if (startable_tasks() < running_tasks()) time = std::max(time, gather_until_);
     return rejected_.empty() ? time : std::max(time, rejected_deadline_);
@@ -97,10 +100,15 @@ std::size_t Scheduler::free_slots() const noexcept {
         config_.max_in_flight.value_or(config_.workers), jobs_.started_count() + settling);
 }
 
+std::size_t Scheduler::room_in_worker_limit() const noexcept {
+    return worker_limit_ ? saturating_sub(*worker_limit_, running_tasks()) : SIZE_MAX;
+}
+
 // How many more handler calls could start now: one per free worker, but no more than max_in_flight
 // still allows. That cap does not apply to batch handlers, unless their batch size is 1.
 std::size_t Scheduler::startable_tasks() const noexcept {
     std::size_t free = config_.pulled ? demand() : config_.workers - busy_workers_;
+    free = std::min(free, room_in_worker_limit());
     if (config_.max_tasks > 0)
         free = std::min(free, saturating_sub(config_.max_tasks, running_tasks()));
     return batches() ? free : std::min(free, free_slots());
@@ -117,6 +125,7 @@ admission::SlotUse Scheduler::slot_use(Time now) const noexcept {
     const std::size_t supply = jobs_.ready_tasks() + (claiming ? claims_ * slots_per_claim_ : 0);
     admission::SlotUse use{.held = running_tasks(), .granted = grant_.claims.value_or(0)};
     (has_prefetched_ ? use.prefetched : use.held) += supply;
+    if (room_in_worker_limit() == 0) return use;
     if (!claims_soon && next_claim_time_if_granted() > now) return use;
     const std::size_t usable =
         config_.single_fifo_group ? saturating_sub(1, jobs_.started_count()) : startable_tasks();
@@ -131,6 +140,7 @@ admission::SlotUse Scheduler::slot_use(Time now) const noexcept {
 admission::Window Scheduler::window() const noexcept {
     if (restrictions_.prefetch == Prefetch::none || config_.single_fifo_group) return {};
     if ((config_.max_in_flight && !config_.pulled) || batches() || !may_prefetch_) return {};
+    if (lacks_workers()) return {};
     const bool has_backlog = pacer_.has_backlog();
     // The pool counts on prefetched jobs to occupy any worker that becomes free.
     if (config_.pool_size > 0 && (!has_backlog || config_.max_tasks < config_.pool_size)) return {};
@@ -168,6 +178,7 @@ Scheduler::Load Scheduler::load(Time now, std::size_t free_shared_workers) const
 std::size_t Scheduler::claim_budget() const noexcept {
     const std::size_t settling = jobs_.count(DeliveryPhase::settling);
     if (settling >= max_settling && settling > config_.batch_size) return 0;
+    if (room_in_worker_limit() == 0) return 0;
     const std::size_t fitting =
         config_.batch_bytes ? prefetch_.max_claim(*config_.batch_bytes) : prefetch_.jobs_that_fit();
     const std::size_t task_size = std::min({next_batch_size_, fitting, restrictions_.max_claim});
@@ -179,7 +190,7 @@ std::size_t Scheduler::claim_budget() const noexcept {
 
     const bool fills_slots = config_.max_in_flight && !config_.pulled && config_.pool_size == 0 &&
                              restrictions_.prefetch != Prefetch::none && !restrictions_.max_wait &&
-                             !prefetch_.was_reset() && may_prefetch_;
+                             !prefetch_.was_reset() && may_prefetch_ && !lacks_workers();
     std::size_t wanted = startable_tasks() + prefetch_target();
     if (config_.max_in_flight) wanted = fills_slots ? free_slots() : std::min(wanted, free_slots());
     return std::min(
@@ -189,8 +200,9 @@ std::size_t Scheduler::claim_budget() const noexcept {
 // While suspects wait at the head of the queue, a larger claim would take them all only to release them.
 Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time now) {
     const bool skips = skips_suspects(); // read once, because other schedulers can change it
-    const bool seeks_suspect = has_left_suspects_ && !skips;
+    const bool seeks_suspect = has_left_suspects_ && !skips && limit > 0;
     if (seeks_suspect) limit = 1;
+    has_skipped_claim_ = limit == 0;
     claimed_since_run_ = true;
     if (grant_.claims) {
         if (!batches()) limit = std::min(limit, *grant_.claims);
@@ -215,7 +227,7 @@ Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time no
 
 std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
     if (!is_open() || !restrictions_.chains_claims || config_.pool_size > 0 || prefetches() ||
-        batches())
+        batches() || lacks_workers())
         return std::nullopt;
     if (!pacer_.has_backlog() || pacer_.next_claim() > now || jobs_.ready_tasks() > 0)
         return std::nullopt;
@@ -433,6 +445,11 @@ void Scheduler::set_restrictions(const admission::Restrictions& restrictions) {
     const auto old = std::exchange(restrictions_, restrictions);
     if (!restrictions.open || restrictions.version != old.version) jobs_.release_waiting();
     if (restrictions.open && (!old.open || restrictions.version != old.version)) wake();
+}
+
+bool Scheduler::limit_workers(std::optional<std::size_t> limit) noexcept {
+    if (limit != 0U && std::exchange(has_skipped_claim_, false)) pacer_.wake();
+    return std::exchange(worker_limit_, limit) != limit;
 }
 
 void Scheduler::stop() {

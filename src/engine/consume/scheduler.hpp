@@ -63,7 +63,8 @@ public:
     struct Run {
         JobList jobs;
     };
-    // Claim up to `limit` jobs, then call claim_succeeded() or claim_failed().
+    // Claim up to `limit` jobs, then call claim_succeeded() or claim_failed(). A limit of 0 succeeds
+    // without a statement: it lets a drain that has no usable worker see that its queue is empty.
     struct Claim {
         std::size_t limit = 1;
         bool chained = false;        // shares its round trip with a settlement
@@ -176,6 +177,9 @@ public:
     void release_stale(Time now);
     // Releases the jobs that have not started, if the new restrictions do not cover them.
     void set_restrictions(const admission::Restrictions& restrictions);
+    // Sets how many tasks can run at once, while that is fewer than configured. No job then waits for a
+    // worker: none is prefetched, and next() releases the surplus. Returns whether the limit has changed.
+    bool limit_workers(std::optional<std::size_t> limit) noexcept;
     // From now on nothing is claimed or started, and jobs that have not started are released.
     void stop();
     [[nodiscard]] bool stopping() const noexcept { return stopping_; }
@@ -223,6 +227,8 @@ private:
         return config_.pulled ? Time::max() : next_start_time();
     }
     [[nodiscard]] std::size_t free_slots() const noexcept;
+    [[nodiscard]] bool lacks_workers() const noexcept { return worker_limit_.has_value(); }
+    [[nodiscard]] std::size_t room_in_worker_limit() const noexcept;
     [[nodiscard]] admission::Window window() const noexcept;
     [[nodiscard]] std::size_t prefetch_target() const noexcept { return window().size; }
     [[nodiscard]] std::size_t claim_budget() const noexcept;
@@ -253,6 +259,8 @@ private:
     std::size_t last_pulled_ = 0; // the jobs of the latest pull(), until the next one
     Time last_pull_{};
     Grant grant_;
+    std::optional<std::size_t> worker_limit_;
+    bool has_skipped_claim_ = false;  // its latest claim had the limit 0
     std::size_t slots_per_claim_ = 1; // of the latest claim; concurrent claims take one each
     Time last_claim_{};               // when the latest claim began
     // Jobs that a claim has taken but could not keep. A crash would still cost them an attempt, so no

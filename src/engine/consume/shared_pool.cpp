@@ -20,17 +20,27 @@ void SharedPool::start() {
     started_ = true;
 }
 
+void SharedPool::limit_workers(std::size_t usable) noexcept {
+    usable_ = std::min(usable, size_);
+    arbiter_.resize(usable_);
+}
+
 void SharedPool::rebalance(const Scheduler& caller, Scheduler::Time now) noexcept {
     if (!started_) return;
-    for (std::size_t i = 0; i < members_.size(); ++i)
-        uses_[i] = members_[i].scheduler->slot_use(now);
-    arbiter_.grant(uses_);
     const std::size_t free = free_workers();
+    for (std::size_t i = 0; i < members_.size(); ++i) {
+        Scheduler& scheduler = *members_[i].scheduler;
+        members_[i].has_new_limit = scheduler.limit_workers(
+            usable_ < size_ ? std::optional(scheduler.running_tasks() + free) : std::nullopt);
+        uses_[i] = scheduler.slot_use(now);
+    }
+    arbiter_.grant(uses_);
     for (std::size_t i = 0; i < members_.size(); ++i) {
         Scheduler& scheduler = *members_[i].scheduler;
         Scheduler::Grant grant{.may_start = free > jobs_before(i)};
         if (uses_[i].wanted > 0) grant.claims = uses_[i].granted;
-        if (scheduler.set_grant(grant) && &scheduler != &caller) members_[i].wake(now);
+        const bool has_changed = scheduler.set_grant(grant) || members_[i].has_new_limit;
+        if (has_changed && &scheduler != &caller) members_[i].wake(now);
     }
 }
 
@@ -52,7 +62,7 @@ std::size_t SharedPool::jobs_before(std::size_t member) const noexcept {
 }
 
 std::size_t SharedPool::free_workers() const noexcept {
-    std::size_t free = size_;
+    std::size_t free = usable_;
     for (const auto& member : members_) free -= std::min(free, member.scheduler->running_tasks());
     return free;
 }

@@ -24,7 +24,7 @@ namespace rowq::detail::consume {
 // while another is still active.
 class SharedPool {
 public:
-    explicit SharedPool(std::size_t size) noexcept : size_(size), arbiter_(size) {}
+    explicit SharedPool(std::size_t size) noexcept : size_(size), usable_(size), arbiter_(size) {}
 
     [[nodiscard]] std::mutex& mutex() noexcept { return mutex_; }
     [[nodiscard]] std::size_t size() const noexcept { return size_; }
@@ -33,6 +33,8 @@ public:
     void add(Scheduler& scheduler, const PoolShare& share, Wake wake);
     // No member claims before this call, so that the order in which they start does not matter.
     void start();
+    // Sets how many of its workers can run jobs at the moment. rebalance() must follow.
+    void limit_workers(std::size_t usable) noexcept;
 
     // Call after each change of a member's state, and before Scheduler::next() with the same time.
     // Wakes the other members that may act now.
@@ -45,11 +47,13 @@ private:
         Scheduler* scheduler;
         int priority;
         Wake wake;
+        bool has_new_limit = false; // during rebalance()
     };
 
     [[nodiscard]] std::size_t jobs_before(std::size_t member) const noexcept;
 
     std::size_t size_;
+    std::size_t usable_;
     std::mutex mutex_;
     admission::SlotArbiter arbiter_;
     std::vector<Member> members_;

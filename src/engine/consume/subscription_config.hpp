@@ -3,6 +3,7 @@
 
 #include "engine/consume/job.hpp"
 #include "engine/consume/job_policy.hpp"
+#include "engine/consume/worker_limit.hpp"
 #include "engine/control/death_rules.hpp"
 #include "engine/control/transitions.hpp"
 #include "model/table/description.hpp"
@@ -28,6 +29,7 @@ struct SubscriptionConfig {
     JobPolicies policies = {};                        // set by start()
     std::optional<Id> only_job = {};                  // see Broker::run_job()
     std::shared_ptr<history::Recorder> recorder = {}; // set by start()
+    std::shared_ptr<WorkerLimit> worker_limit = std::make_shared<WorkerLimit>();
 
     // Call before a run. An earlier attempt may have crashed, and so have left no mark of its steps in
     // the job's row. Throws Error.

@@ -8,6 +8,7 @@
 
 #include <rowq/broker.hpp>
 #include <rowq/internal/background.hpp>
+#include <rowq/internal/worker_limit.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -110,6 +111,12 @@ void Broker::abort_database_calls() {
         core_->database()->set_shutdown_deadline(detail::runtime::Deadline::after({}).time());
 }
 void wait_until_stopped(Broker& broker) { detail::Access::core(broker).wait_until_stopped(); }
+
+std::function<void(std::size_t)> worker_limit_of(Broker& broker, const Subscription& subscription) {
+    const auto limit =
+        detail::Access::core(broker).worker_limit_of(detail::Access::options(subscription));
+    return [limit](std::size_t workers) { limit->set(workers); };
+}
 
 void Broker::request_stop() noexcept {
     if (core_->process().is_current()) core_->request_stop();

@@ -95,7 +95,7 @@ const auto& broker_declarations() {
           "The time limit for one database operation", "30s"},
          types::duration(), &Config::statement_timeout, &BrokerOptions::statement_timeout},
         {{"grace", Scope::worker, "Running as a service",
-          "How long jobs may continue once the worker is told to stop", "30s"},
+          "How long jobs may continue once the worker is told to stop", "20s"},
          types::duration(), &Config::grace, &BrokerOptions::grace},
         {{"listen", Scope::service, "Running as a service",
           "Serve /metrics, /healthz and /readyz on HOST:PORT", "off"},

@@ -72,7 +72,7 @@ void run(const GlobalOptions& globals, const RetryCommand& command) {
     if (filter.ids.is_any() && !filter.state && retried == 0)
         print_note(
             globals,
-            "no retrying job matches; for scheduled jobs, pass --state scheduled, and for dead jobs, use \"rowq redrive\"");
+            "no retrying job matches; for scheduled jobs, pass --state scheduled, and for dead jobs, use \"rowq redrive\" with the same filters");
     if (const auto named = std::ssize(filter.ids.list()); retried + due < named)
         throw std::runtime_error(fmt::format(
             "{} of {} jobs were not retried, since they are locked, or neither retrying nor scheduled",

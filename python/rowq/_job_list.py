@@ -104,8 +104,6 @@ class Jobs:
         query: dict[str, Any] = dict(filters)
         if query.get("ids") is not None:
             query["ids"] = ids_of(query["ids"])
-        if query.get("ids") == []:
-            return []
         if isinstance(query.get("kind"), str | None):
             return [query]
         kind = kind_of(query["kind"])

@@ -348,7 +348,7 @@ class Steps:
 
 
 def _job_in_protocol(fields: dict[str, Any]) -> Message:
-    """Converts span_from_now and ids. A child's result is kept while its parent needs it."""
+    """Converts microseconds and ids. A child's result is kept while its parent needs it."""
     job: Message = fields | {"keep_result": fields.get("keep_result") or 0}
     for name in ("delay", "due_at", "expires", "unique_window", "keep_result"):
         job[name] = None if job.get(name) is None else job[name] / 1e3

@@ -459,6 +459,8 @@ TEST_P(DoctorOnServers, reports_missing_privileges_of_a_worker) {
     const auto diagnosis = examine_at(url_of_user_with("SELECT, UPDATE"), jobs());
     EXPECT_TRUE(diagnosis.has("error missing_privileges", "DELETE"));
     EXPECT_TRUE(diagnosis.has("warning missing_privileges", "rowq_workers"));
+    const auto push_without_id = database().of("INSERT (\"queue\"", "", "INSERT (`queue`");
+    EXPECT_TRUE(diagnosis.has("info missing_privileges", push_without_id));
 }
 
 TEST_P(DoctorOnServers, reports_clock_skew) {

@@ -805,6 +805,13 @@ TEST_P(GuardedStepsOnLeases, fail_after_a_crash_which_leaves_no_mark) {
     ASSERT_TRUE(becomes(id, JobState::waiting));
     session().run("UPDATE jobs SET headers = '{}', attempt = 2, retry_after = created_at");
     expect_no_false_success(id);
+
+    // A new process knows nothing of steps, and this one does not look for the control tables.
+    workers.emplace(database().url(), options().use_control_tables(false));
+    session().run("UPDATE jobs SET headers = '{}', attempt = 2, failed_at = NULL, errors = NULL");
+    workers->subscribe(table, "q", [](Text) {}).poll_interval(often).max_attempts(2);
+    workers->start();
+    expect_no_false_success(id);
 }
 
 TEST_P(GuardedStepsOnLeases, leave_the_handler_of_dead_letters_alone_until_the_job_returns) {

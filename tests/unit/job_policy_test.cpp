@@ -86,6 +86,10 @@ TEST(JobPolicies, PreferTheKindThenTheTypeThenASubscriptionOfSeveralKinds) {
     EXPECT_EQ(policy_for(several, "tuned").timeout, 1s);
     EXPECT_EQ(policy_for(several, "plain").max_attempts, 4);
 
+    static constexpr JobType impatient{.kind = "plain", .backoff = 5s};
+    several.kinds[2].type = &impatient;
+    EXPECT_EQ(policy_for(several, "plain").backoff.max, 1min);
+
     several.kinds.resize(1);
     EXPECT_EQ(policy_for(several, "typed").max_attempts, 4);
     Handler single;

@@ -399,6 +399,11 @@ bool BrokerCore::has_control_tables(std::string_view table) const {
     return agent != agents_.end() && agent->has_control_tables();
 }
 
+bool BrokerCore::lacks_control_tables(std::string_view table) const {
+    const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
+    return agent != agents_.end() && !agent->has_control_tables();
+}
+
 void BrokerCore::open_services(const broker::Consumers& consumers) try {
     retention_.emplace(runtime_, consumers, polls_);
     key_upkeep_.clear();
@@ -411,10 +416,7 @@ void BrokerCore::open_services(const broker::Consumers& consumers) try {
         key_upkeep_.emplace_back(runtime_, poll_of(name), subscribers);
     declarations_.open(
         runtime_, *database_, push_effects_of(*this), *notifier_, options_, subscriptions_, polls_,
-        [this](std::string_view table) {
-            const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
-            return agent == agents_.end() || agent->has_control_tables();
-        });
+        [this](std::string_view table) { return !lacks_control_tables(table); });
     std::map<std::string_view, std::vector<consume::Consumer*>> by_table;
     for (const auto& consumer : consumers) {
         if (options_.use_control_tables)

@@ -120,6 +120,8 @@ public:
     // For a table with a subscription or a declaration.
     [[nodiscard]] const auto& poll_of(const std::string& table) const { return polls_.at(table); }
     [[nodiscard]] bool has_control_tables(std::string_view table) const; // after start()
+    // Both are false if the broker does not look for them; see BrokerOptions::use_control_tables().
+    [[nodiscard]] bool lacks_control_tables(std::string_view table) const;
     void add_held_connections(std::size_t count);
 
     // Resources that publishers share with the broker.

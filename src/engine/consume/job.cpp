@@ -27,24 +27,24 @@ struct HashColumnValue {
     }
 };
 
-// Leaves out the marker, which a settlement may add, and the order, which the database may change then.
-std::size_t hash_of_headers(const std::string& headers) {
+// A settlement may add the marker, and the database may then change the order of the headers. That
+// must not reset the attempts of a job that are counted in memory.
+std::size_t hash_without_marker(const std::string& headers) {
     const HashColumnValue hash;
     std::size_t sum = 0;
-    if (headers.size() <= std::string_view("{}").size()) return sum;
     for (const auto& one : split_json_object(headers).value_or(JsonMembers())) {
         if (one.name != lifecycle::Marker::header) sum += hash(one.name) * 31 + hash(one.json);
     }
     return sum;
 }
 
-std::size_t fingerprint_of(const Content& content) {
+std::size_t fingerprint_of(const Content& content, const TableSpec& table) {
     const HashColumnValue hash;
     std::size_t result =
         content.row_json_hash ? *content.row_json_hash : std::visit(hash, content.payload);
     const auto mix = [&](std::size_t part) { result = result * 1'000'003 + part; };
     mix(hash(content.incarnation));
-    mix(hash_of_headers(content.headers));
+    mix(table.has(Role::attempt) ? hash(content.headers) : hash_without_marker(content.headers));
     mix(hash(content.queue));
     mix(hash(content.kind));
     mix(hash(content.partition_key));
@@ -87,7 +87,7 @@ Job::Job(
       table_(table.name()),
       signal_(held->signal),
       sequence_(held->sequence),
-      fingerprint_(fingerprint_of(content)),
+      fingerprint_(fingerprint_of(content, table)),
       held_(std::move(held)) {
     // The settlement needs these parts of the content that was moved out.
     held_->content.id = content.id;

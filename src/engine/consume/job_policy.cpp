@@ -66,13 +66,17 @@ JobPolicy overridden(JobPolicy policy, const JobOptions& options, const std::str
     return policy;
 }
 
-JobOptions declared_by(const JobType* type) {
+// `defaults` supplies what the type cannot declare, and a bound of the backoff that it leaves out.
+JobOptions declared_by(const JobType* type, const JobOptions& defaults) {
     JobOptions options;
     if (type == nullptr) return options;
     options.max_attempts = type->max_attempts;
     options.timeout = type->timeout;
-    if (type->backoff || type->max_backoff)
-        options.backoff = {type->backoff.value_or(1s), type->max_backoff.value_or(24h)};
+    if (defaults.timeout) options.stuck_after = defaults.stuck_after;
+    if (!type->backoff && !type->max_backoff) return options;
+    auto [first, max] = defaults.backoff.value_or(std::pair(1'000ms, 24h));
+    first = type->backoff.value_or(std::min(first, type->max_backoff.value_or(first)));
+    options.backoff = {first, type->max_backoff.value_or(std::max(first, max))};
     return options;
 }
 
@@ -84,8 +88,7 @@ JobPolicies::JobPolicies(
     // The more specific option wins. A subscription with one handler speaks about that handler's type,
     // and overrides it. One with several kinds only sets their defaults. A Kind overrides both.
     const auto inherited = [&](const JobType* type, const std::string& owner) {
-        auto declared = declared_by(type);
-        if (options.timeout) declared.stuck_after = options.stuck_after; // a type cannot declare it
+        const auto declared = declared_by(type, options);
         auto policy = default_policy(table, options);
         policy = handler.kinds.size() > 1
                      ? overridden(overridden(policy, options, ""), declared, owner)

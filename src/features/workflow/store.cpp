@@ -165,10 +165,14 @@ void Store::require_steps() {
             "deadline of an earlier one with its id: describe a created_at column");
 }
 
+bool Store::can_mark() {
+    const auto* headers = statements().table().find(Role::headers);
+    return headers != nullptr && !headers->computed && supports_steps();
+}
+
 // Otherwise the database would reject the settlement of a job that has done some of its steps.
 void Store::require_right_to_mark() try {
-    const auto& t = statements().table();
-    if (may_mark_ || t.find(Role::headers) == nullptr || t.dialect.capabilities().single_writer)
+    if (may_mark_ || !can_mark() || statements().table().dialect.capabilities().single_writer)
         return;
     write({bound(sql::update_no_headers(statements()))});
     may_mark_ = true;
@@ -310,19 +314,17 @@ bool Store::has_records(const Id& job) try {
 }
 
 std::optional<claim::Effect> Store::mark_journal(const StoredJob& job) {
-    const auto* column = statements().table().find(Role::headers);
     const auto relation = sql::lower(described_.relation());
     auto marker = job.marker.within(relation);
     // Some languages write an empty dictionary in these ways.
     const bool is_empty = job.headers.empty() || job.headers == "null" || job.headers == "[]";
-    if (marker.has_journal || column == nullptr || column->computed || !supports_steps() ||
-        (!is_empty && !split_json_object(job.headers)))
+    if (marker.has_journal || !can_mark() || (!is_empty && !split_json_object(job.headers)))
         return std::nullopt;
     marker.has_journal = true;
     marker.table = relation;
     const auto marked = marker.added_to(job.headers);
-    if (const auto length = sql::declared_length(*column); length && std::ssize(marked) > *length)
-        return std::nullopt;
+    const auto length = sql::declared_length(*statements().table().find(Role::headers));
+    if (length && std::ssize(marked) > *length) return std::nullopt;
     return bound(sql::replace_headers(statements(), job.id, job.headers, marked));
 }
 

@@ -143,6 +143,8 @@ public:
     void wake(const std::string& queue) const;
 
 private:
+    [[nodiscard]] bool can_mark();
+
     db::OwningProcess process_;
     const std::weak_ptr<db::Database> database_;
     const runtime::Timeline timeline_;

@@ -115,7 +115,7 @@ public:
             const auto* known = static_cast<Run*>(job.attachment());
             const bool is_marked = known != nullptr && known->marker.has_journal;
             const bool may_have_steps =
-                store->is_open() || core_.has_control_tables(store->described().name());
+                store->is_open() || !core_.lacks_control_tables(store->described().name());
             if (!is_marked && !(may_have_steps && store->has_records(job.id())))
                 return job.renew_attempts(0);
             auto& run = static_cast<Run&>(*job.require_attachment());

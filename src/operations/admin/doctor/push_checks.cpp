@@ -39,7 +39,7 @@ void check_push(Examination& exam) {
     }
     if (exam.database().kind() == db::Kind::sqlite) return;
     const sql::FeaturePrivilege insert{
-        "pushes", "GRANT INSERT ON " + t.name, sql::insert_privilege_test(t)};
+        "pushes", sql::grant_pushing(t), sql::insert_privilege_test(t)};
     if (lacks_privilege(exam, insert)) add_missing_push_grant(exam, insert.grant);
 }
 

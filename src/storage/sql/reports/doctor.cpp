@@ -3,6 +3,7 @@
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/control/schedules.hpp"
 #include "storage/sql/push/unique_keys.hpp"
+#include "storage/sql/schema/column_types.hpp"
 
 #include <algorithm>
 #include <array>
@@ -91,6 +92,15 @@ std::vector<std::string> write_privilege_tests(db::Kind kind, const TableSql& t)
 
 std::string grant_reading(std::string_view name) {
     return "GRANT SELECT ON " + std::string(name) + " TO this user";
+}
+
+std::string grant_pushing(const TableSql& t) {
+    std::vector<std::string> columns;
+    for (const auto& column : t.catalog.columns) {
+        const bool is_generated_id = &column == t.find(Role::id) && is_filled_by_database(column);
+        if (!is_generated_id && !column.computed) columns.push_back(t.dialect.quote(column.name));
+    }
+    return "GRANT INSERT (" + joined(columns, ", ") + ") ON " + t.name;
 }
 
 std::string insert_privilege_test(const TableSql& t) {

@@ -200,6 +200,8 @@ public:
 // Statements without effect that all fail if the user may neither update nor delete jobs.
 [[nodiscard]] std::vector<std::string> write_privilege_tests(db::Kind kind, const TableSql& t);
 
+// Leaves out a generated id. A user who may set it can replace the result of a finished job.
+[[nodiscard]] std::string grant_pushing(const TableSql& t);
 // A statement without effect that fails if the user may not insert jobs. Needs a payload column.
 [[nodiscard]] std::string insert_privilege_test(const TableSql& t);
 

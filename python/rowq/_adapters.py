@@ -67,8 +67,6 @@ def _is_json(annotation: Any) -> bool:
     origin, members = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
     if _is_typed_dict(annotation):
         return all(map(_is_json, typing.get_type_hints(annotation).values()))
-    if origin is typing.Literal:
-        return all(type(one) in _JSON_TYPES for one in members)
     if origin in _DICTS:
         return not members or (members[0] in (str, Any) and _is_json(members[1]))
     if origin in (*_LISTS, *_UNIONS):

@@ -183,8 +183,9 @@ class Delivery:
         A crash between the two repeats the call. If `function` raises, a later run tries it again,
         with the task's `max_attempts` and backoff. Raises `StepFailed` after the last attempt, and
         `Interrupted` if the job has to stop. A step cannot contain a step or a wait. The job dies
-        if an argument is a database connection or session with an open transaction. The attempt
-        fails if the stored value does not fit the function's return annotation.
+        if an argument is a database connection or session that has an open transaction, before or
+        after the call. The attempt fails if the stored value cannot be converted to the function's
+        return annotation.
         """
         return self.using().step(name, function, *args, **kwargs)
 

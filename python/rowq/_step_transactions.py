@@ -42,7 +42,8 @@ def as_connection(argument: Any) -> Any:
     """Returns the object that has the transactions of a step's argument, or None if it has none."""
     client = client_of(argument)
     if client != "sqlalchemy":
-        return argument if client in _DRIVERS else None
+        # A cursor knows its connection.
+        return getattr(argument, "connection", argument) if client in _DRIVERS else None
     # A mapped object has base classes of SQLAlchemy too, and may have any attribute.
     bases = {one.__name__ for one in type(argument).__mro__ if one.__module__.startswith(client)}
     if bases & {"scoped_session", "async_scoped_session"}:

@@ -10,7 +10,7 @@ import inspect
 import threading
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Generic, ParamSpec, TypeVar, cast
 
 from . import _protocol
@@ -58,6 +58,11 @@ _IN_TRANSACTION = (
     "step: end that transaction first (a query opens one too), and let each step commit by itself "
     "with job.using(connection=connection).step(...)"
 )
+_LEFT_OPEN = (
+    'step "{}" has left a transaction open, whose rollback would undo its writes but not the step: '
+    "end that transaction inside the step (a query opens one too), or let the step commit by "
+    "itself with job.using(connection=connection).step(...)"
+)
 
 
 @dataclass(frozen=True)
@@ -80,6 +85,7 @@ class _Step:
     name: str
     function: functools.partial[Any]
     returned: ResultType
+    must_end: list[Any] = field(default_factory=list)  # see _refuse_open_transaction()
     has_raised: bool = False  # its function, and not the transaction around it
 
     def encode(self, job: _protocol.Job, value: object) -> str:
@@ -88,10 +94,14 @@ class _Step:
         try:
             text = self.returned.encode(value, what)
         except EncodeError as error:
-            job.kill(str(error))
+            job.kill(f"{error}. A step's value follows the return annotation of its function")
         if len(text) > MAX_VALUE_BYTES:
             job.kill(f"{what} exceeds 1 MiB: store it elsewhere, and return its location")
         return text
+
+    def refuse_transaction_left_open(self, job: _protocol.Job) -> None:
+        if any(map(is_in_transaction, map(as_connection, self.must_end))):
+            job.kill(_LEFT_OPEN.format(self.name))
 
     def arguments(self) -> list[object]:
         """Includes the object of a method, and the arguments that a `partial` has bound."""
@@ -106,7 +116,7 @@ class _Step:
         try:
             return StepResult(self.name, self.returned.decode(value, what))
         except EncodeError as error:
-            job.fail_attempt(f"{error}; let it accept that value, or redrive from that step")
+            job.fail_attempt(f"{error}; let the annotation accept that value")
 
 
 class Steps:
@@ -246,13 +256,21 @@ class Steps:
         return checked_connection(self._connection, for_coroutine=for_coroutine)
 
     def _refuse_open_transaction(self, name: str, steps: list[_Step], own: Any = None) -> None:
+        """A plain step must also end any transaction that it opens on one of its arguments."""
         refusal = _IN_TRANSACTION.format(name)
         if self._connector.has_open_transaction():
             self._job.kill(refusal)
-        passed = (as_connection(one) for step in steps for one in step.arguments())
-        for connection in (own, *passed):
-            if is_in_transaction(connection) and not self._connector._defers(connection, refusal):
+
+        def belongs_to_test(connection: Any) -> bool:
+            is_open = is_in_transaction(connection)
+            if is_open and not self._connector._defers(connection, refusal):
                 self._job.kill(refusal)
+            return is_open
+
+        belongs_to_test(own)
+        for step in steps:
+            others = [one for one in step.arguments() if not belongs_to_test(as_connection(one))]
+            step.must_end = others if own is None else []
 
     def _results_in(self, replies: list[Message], members: list[_Step]) -> list[StepResult[Any]]:
         [results] = (one["results"] for one in replies if "results" in one)
@@ -269,6 +287,7 @@ class Steps:
             if inspect.iscoroutine(returned):
                 returned.close()
                 job.kill(f'step "{step.name}" is a coroutine: use astep() or aparallel()')
+            step.refuse_transaction_left_open(job)
             return step.encode(job, returned)
 
         try:
@@ -295,6 +314,7 @@ class Steps:
             with _inside_step(job, step, can_be_forced=True):
                 called = step.function()
                 returned = await called if inspect.isawaitable(called) else called
+            step.refuse_transaction_left_open(job)
             return step.encode(job, returned)
 
         try:

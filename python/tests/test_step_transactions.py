@@ -106,6 +106,16 @@ def passes_the_transaction_of_a_driver(job, _):
         job.step("debit", connection.execute, "INSERT INTO ledger VALUES ('debit')")
 
 
+def passes_a_cursor(job, _):
+    with contextlib.closing(sqlite3.connect("rowq.db")) as connection:
+        connection.execute("BEGIN")
+        job.step("debit", write, connection.cursor(), "debit")
+
+
+def leaves_its_transaction_open(job, session):
+    job.step("debit", lambda passed: write(passed, "debit").rowcount, session)
+
+
 def commits_by_itself(job, session):
     job.using(connection=session).step("debit", session.commit)
 
@@ -128,6 +138,8 @@ def uses_another_file(job, _):
         (passes_it_to_parallel_steps, "a query opens one too"),
         (passes_a_scoped_session, "inside an open transaction"),
         (passes_the_transaction_of_a_driver, "inside an open transaction"),
+        (passes_a_cursor, "inside an open transaction"),
+        (leaves_its_transaction_open, "has left a transaction open"),
         (commits_by_itself, "leave the commit to rowq"),
         (rolls_back_by_itself, "has rolled back"),
         (uses_another_file, "the same file"),
@@ -191,6 +203,23 @@ def test_the_error_about_the_lock_of_sqlite_names_the_supported_form(url, databa
     drain(app)
     with pytest.raises(rowq.JobFailedError, match=r"locked.*using\(connection="):
         job.result(0)
+
+
+@on("postgres")
+def test_an_async_step_must_end_the_transaction_that_it_opens(app, url, database):
+    async def book(connection):
+        await write(connection, "debit")
+
+    @app.task(keep_result=True)
+    async def transfer():
+        async with connected(url, "postgresql+psycopg_async", False) as connection:
+            await rowq.current_job().astep("debit", book, connection)
+
+    job = transfer.push()
+    drain(app)
+    with pytest.raises(rowq.JobFailedError, match="has left a transaction open"):
+        job.result(0)
+    assert entries(database) == []
 
 
 @on("sqlite", "postgres")

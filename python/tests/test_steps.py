@@ -10,6 +10,7 @@ import random
 import threading
 from datetime import timedelta
 from pathlib import Path
+from typing import Literal
 
 import httpx
 import pytest
@@ -491,7 +492,11 @@ def judge() -> Verdict:
     return "suspicious"  # as an earlier release has called it
 
 
-@pytest.mark.parametrize("source", ["step", "parallel", "child", "race"])
+def judge_in_words() -> Literal["ok", "fraud"]:
+    return "suspicious"
+
+
+@pytest.mark.parametrize("source", ["step", "literal", "parallel", "child", "race"])
 def test_a_stored_value_that_no_longer_decodes_fails_the_attempt(app, run, trace, source):
     child = app.task(judge, keep_result=True)
 
@@ -501,6 +506,8 @@ def test_a_stored_value_that_no_longer_decodes_fails_the_attempt(app, run, trace
         with contextlib.suppress(Exception):
             if source == "step":
                 job.step("judge", judge)
+            elif source == "literal":
+                job.step("judge", judge_in_words)
             elif source == "parallel":
                 job.parallel("all", {"judge": judge})
             elif source == "child":
@@ -509,7 +516,7 @@ def test_a_stored_value_that_no_longer_decodes_fails_the_attempt(app, run, trace
                 job.wait_for_any("first", jobs=job.push("push", [child.prepare()]))
         job.step("pay", trace.do, "pay")
 
-    dies(flow, 'step "judge" does not fit' if source in ("step", "parallel") else "job 2 does not")
+    dies(flow, "job 2 does not" if source in ("child", "race") else 'step "judge" does not fit')
     assert trace == [] and flow.show().attempt == 3
 
 

@@ -3,7 +3,7 @@ MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
 .PHONY: build install package wheel dist setup demo demo-ui test coverage check test-all release-check \
-	bench bench-long docs format clean help
+	bench docs format clean help
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -75,15 +75,9 @@ release-check:  ## test-all, then long random runs, clusters, other servers and 
 	@tools/setup check
 	@tools/stages release
 
-bench:  ## write bench/RESULTS.md in about 50 minutes; ONLY=W7 prints one section
+bench:  ## write bench/RESULTS.md in about 100 minutes; ONLY=fleet runs one section, and BASE=COMMIT compares
 	@tools/setup bench
-	@tools/build dev benchmarks
-	@bench/run short "$$ONLY"
-
-bench-long:  ## the full benchmarks, which take hours; writes bench/RESULTS-long.md
-	@tools/setup bench
-	@tools/build dev benchmarks
-	@bench/run long "$$ONLY"
+	@bench/run $(if $(ONLY),--only "$$ONLY") $(if $(BASE),--base "$(BASE)")
 
 docs:  ## check the documentation, and build its site and the API reference in build/site
 	@tools/setup docs

@@ -185,38 +185,32 @@ set_target_properties(rowq_cluster_features PROPERTIES
     UNITY_BUILD OFF RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 add_dependencies(rowq_clusters rowq_cluster_features)
 
-# Benchmarks share the tests' fixtures. The target `benchmarks` builds them; the default does not.
-if(ROWQ_SANITIZE)   # timings under a sanitizer are meaningless
+# The benchmarks share the tests' fixtures. The target `benchmarks` builds them; the default does not.
+if(ROWQ_SANITIZE OR NOT (ROWQ_POSTGRES AND ROWQ_MYSQL AND ROWQ_SQLITE))
     return()
 endif()
-file(GLOB bench CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bench/harness/*.cpp
-    ${PROJECT_SOURCE_DIR}/bench/baselines/*.cpp)
-add_library(rowq_bench STATIC EXCLUDE_FROM_ALL ${bench})
-rowq_target(rowq_bench)
-rowq_unity(rowq_bench 1)
-list(FILTER bench INCLUDE REGEX "/baselines/[^/]*$") # they use the same file-local names
-set_source_files_properties(${bench} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-target_include_directories(rowq_bench PUBLIC ${PROJECT_SOURCE_DIR}/bench)
-target_link_libraries(rowq_bench PUBLIC rowq_test_support $<TARGET_NAME_IF_EXISTS:rowq_metrics>)
 add_custom_target(benchmarks)
-add_dependencies(benchmarks rowq_process_measured_worker)
-# Each bench/NAME.cpp is a program, with further sources in bench/NAME/.
-file(GLOB programs CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bench/*.cpp)
-if(NOT TARGET rowq_relay_nats OR NOT TARGET rowq_relay_rabbitmq)
-    list(FILTER programs EXCLUDE REGEX /relays.cpp$)
-endif()
-foreach(source ${programs})
-    cmake_path(GET source STEM name)
-    file(GLOB parts CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bench/${name}/*.cpp)
-    add_executable(rowq_${name} EXCLUDE_FROM_ALL ${source} ${parts})
-    add_dependencies(benchmarks rowq_${name})
-    rowq_target(rowq_${name})
-    target_link_libraries(rowq_${name} PRIVATE rowq_bench)
-    set_target_properties(rowq_${name} PROPERTIES
-        OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench)
-endforeach()
-if(TARGET rowq_relays)
-    target_link_libraries(rowq_relays PRIVATE rowq_all_relays)
-endif()
-target_sources(rowq_workloads PRIVATE ${PROJECT_SOURCE_DIR}/cli/dashboard/result_cache.cpp)
-target_include_directories(rowq_workloads PRIVATE ${PROJECT_SOURCE_DIR}/cli)
+
+# rowq_bench_program(NAME SOURCE..) makes bench/NAME in the build folder, from sources below bench/.
+function(rowq_bench_program name)
+    list(TRANSFORM ARGN PREPEND ${PROJECT_SOURCE_DIR}/bench/)
+    add_executable(rowq_bench_${name} EXCLUDE_FROM_ALL ${ARGN})
+    add_dependencies(benchmarks rowq_bench_${name})
+    rowq_target(rowq_bench_${name})
+    target_include_directories(rowq_bench_${name} PRIVATE ${PROJECT_SOURCE_DIR}/bench)
+    target_link_libraries(rowq_bench_${name} PRIVATE rowq_test_support)
+    set_target_properties(rowq_bench_${name} PROPERTIES
+        OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench UNITY_BUILD OFF)
+endfunction()
+
+rowq_bench_program(client programs/client.cpp)
+rowq_bench_program(relay programs/relay.cpp)
+rowq_bench_program(sql programs/sql.cpp)
+rowq_bench_program(plain_loop baselines/plain_loop.cpp)
+rowq_bench_program(baseline baselines/main.cpp baselines/mysql.cpp baselines/postgres.cpp baselines/sqlite.cpp)
+
+# The count of instructions needs an optimised library, so only the stage `test-instructions` builds it.
+add_executable(rowq_instructions EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/tests/counts/instructions_test.cpp)
+rowq_target(rowq_instructions)
+target_link_libraries(rowq_instructions PRIVATE rowq_test_support GTest::gtest_main)
+add_dependencies(rowq_instructions rowq_process_measured_worker)

@@ -1,39 +1,40 @@
-// Baseline loops that consume the test table directly through the client libraries, to show what is
-// possible without rowq. They send the statements that rowq sends for a table with every column
-// role except processed_at. Each loop returns when `watch` ends the run or the table is empty.
-// Database errors are thrown as std::runtime_error.
+// Baseline loops: what each claim strategy can do without rowq. They call the client libraries
+// directly, on a narrow table without a history, and handle no errors, retries or renewals.
+//
+// Each runs on the calling thread, and returns when the table is empty or it has to stop.
+// An error of the database is a std::runtime_error.
 #pragma once
 
-#include "harness/stopwatch.hpp"
+#include "programs/program.hpp"
 
-#include <cstddef>
+#include <atomic>
 #include <string>
 
 namespace rowq::bench {
 
-// Sends begin, claim, ack and commit in four round trips, or pipelined in one.
-template <int trips>
-void postgres_row_lock(const std::string& url, std::size_t workers, Stopwatch& watch);
+inline constexpr int lease_batch = 500; // the jobs of one claim
 
-// Claim and ack jobs singly or in batches of 500. The batched loop ignores `workers` and uses one
-// connection.
-void postgres_lease_batch_1(const std::string& url, std::size_t workers, Stopwatch& watch);
-void postgres_lease_batch_500(const std::string& url, std::size_t workers, Stopwatch& watch);
+inline std::atomic<bool> has_to_stop = false;
 
-// Locks the key and claims the job in one round trip, then acks, commits and unlocks in a second.
-void postgres_advisory(const std::string& url, std::size_t workers, Stopwatch& watch);
+// Stands in for the handlers of so many jobs. Returns whether the loop is to go on.
+inline bool handle_jobs(long count = 1) {
+    count_jobs(count);
+    return !has_to_stop;
+}
 
-// The equivalent loops for MariaDB and MySQL, where a lease claim needs one more round trip.
-template <int trips>
-void mysql_row_lock(const std::string& url, std::size_t workers, Stopwatch& watch);
-void mysql_lease_batch_1(const std::string& url, std::size_t workers, Stopwatch& watch);
-void mysql_lease_batch_500(const std::string& url, std::size_t workers, Stopwatch& watch);
-void mysql_advisory(const std::string& url, std::size_t workers, Stopwatch& watch);
+// One round trip for each job, which has its ack and the next claim.
+void postgres_row_lock(const std::string& url);
+void mysql_row_lock(const std::string& url);
 
-// SQLite loops, which ignore `workers` and use one thread. Each transaction acks the previous batch
-// and leases the next. `url` is a rowq connection URL; only synchronous=off is supported as an
-// option.
-void sqlite_batch_1(const std::string& url, std::size_t workers, Stopwatch& watch);
-void sqlite_batch_8(const std::string& url, std::size_t workers, Stopwatch& watch);
+// One round trip for each claim, or two on MySQL, and one for the acks of its jobs.
+void postgres_lease(const std::string& url);
+void mysql_lease(const std::string& url);
+
+// One round trip locks the key and claims the job. A second acks, commits and unlocks.
+void postgres_advisory(const std::string& url);
+void mysql_advisory(const std::string& url);
+
+// Each transaction acks the previous batch, and leases the next.
+void sqlite_batches(const std::string& url, int batch_size);
 
 } // namespace rowq::bench

@@ -4,20 +4,10 @@
 #include <fmt/chrono.h>
 
 #include <chrono>
-#include <cstddef>
 #include <ctime>
-#include <functional>
-#include <future>
 #include <string>
-#include <vector>
 
 namespace rowq::bench {
-
-inline void run_on_threads(std::size_t count, const std::function<void()>& work) {
-    std::vector<std::future<void>> threads;
-    for (std::size_t i = 0; i < count; ++i) threads.push_back(std::async(std::launch::async, work));
-    for (auto& each : threads) each.get();
-}
 
 // Formats a time in UTC, for example "2026-12-20 01:44:38.000000".
 inline std::string format_utc(std::chrono::system_clock::time_point instant) {

@@ -1,9 +1,6 @@
 // Baseline loops for MariaDB and MySQL, using libmariadb and multi-statement queries.
 #include "baselines/baselines.hpp"
 #include "baselines/helpers.hpp"
-
-#if ROWQ_WITH_MYSQL
-
 #include "support/mysql_database.hpp"
 
 #include <fmt/format.h>
@@ -12,7 +9,6 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
 
 namespace rowq::bench {
 
@@ -41,45 +37,10 @@ std::string select_due(std::string_view columns, std::string_view due, int limit
 
 std::string due_now() { return "queue = 'q' AND retry_after <= " + instant_in({}); }
 
-void row_lock(const std::string& url, Stopwatch& watch, int trips) {
-    const auto session = connect(url);
-    std::string settle;
-    for (;;) {
-        std::string begin = settle + "START TRANSACTION; ";
-        if (trips == 4) session->run(std::exchange(begin, ""));
-        const Rows claimed = session->rows(
-            begin + select_due("id, COALESCE(attempt, 1), headers, payload", due_now(), 1));
-        if (claimed.empty() || !watch.handle()) return;
-        settle = "DELETE FROM jobs WHERE id = " + claimed.front().front() + "; ";
-        if (trips == 4) session->run(std::exchange(settle, ""));
-        settle += "COMMIT; ";
-        if (trips == 4) session->run(std::exchange(settle, ""));
-    }
-}
-
 std::string list_of(const Rows& rows) {
     std::string list;
     for (const auto& row : rows) list += (list.empty() ? "" : ", ") + row.front();
     return list;
-}
-
-// Each claim takes two round trips: one finds and locks the rows, the other sets their leases.
-void lease(const std::string& url, Stopwatch& watch, int batch_size) {
-    const auto session = connect(url);
-    for (;;) {
-        const std::string due =
-            due_now() + " AND (locked_until IS NULL OR locked_until <= " + instant_in({}) + ")";
-        const std::string ids =
-            list_of(session->rows("START TRANSACTION; " + select_due("id", due, batch_size)));
-        if (ids.empty()) return;
-        const std::string token = instant_in(std::chrono::seconds(30));
-        session->run(
-            "UPDATE jobs SET locked_until = " + token +
-            ", attempt = COALESCE(attempt, 1) + 1 WHERE id IN (" + ids +
-            "); COMMIT; SELECT id, attempt, headers, payload FROM jobs WHERE id IN (" + ids + ")");
-        if (!watch.handle(batch_size)) return;
-        session->run("DELETE FROM jobs WHERE id IN (" + ids + ") AND locked_until = " + token);
-    }
 }
 
 std::string advisory_claim() {
@@ -94,7 +55,39 @@ std::string advisory_claim() {
         due);
 }
 
-void advisory(const std::string& url, Stopwatch& watch) {
+} // namespace
+
+void mysql_row_lock(const std::string& url) {
+    const auto session = connect(url);
+    for (std::string ack;;) {
+        const Rows claimed = session->rows(
+            ack + "START TRANSACTION; " +
+            select_due("id, COALESCE(attempt, 1), headers, payload", due_now(), 1));
+        if (claimed.empty() || !handle_jobs()) return;
+        ack = "DELETE FROM jobs WHERE id = " + claimed.front().front() + "; COMMIT; ";
+    }
+}
+
+// Each claim takes two round trips: one finds and locks the rows, the other sets their leases.
+void mysql_lease(const std::string& url) {
+    const auto session = connect(url);
+    for (;;) {
+        const std::string due =
+            due_now() + " AND (locked_until IS NULL OR locked_until <= " + instant_in({}) + ")";
+        const std::string ids =
+            list_of(session->rows("START TRANSACTION; " + select_due("id", due, lease_batch)));
+        if (ids.empty()) return;
+        const std::string token = instant_in(std::chrono::seconds(30));
+        session->run(
+            "UPDATE jobs SET locked_until = " + token +
+            ", attempt = COALESCE(attempt, 1) + 1 WHERE id IN (" + ids +
+            "); COMMIT; SELECT id, attempt, headers, payload FROM jobs WHERE id IN (" + ids + ")");
+        if (!handle_jobs(lease_batch)) return;
+        session->run("DELETE FROM jobs WHERE id IN (" + ids + ") AND locked_until = " + token);
+    }
+}
+
+void mysql_advisory(const std::string& url) {
     const auto session = connect(url);
     for (;;) {
         const Rows claimed = session->rows(advisory_claim());
@@ -103,34 +96,11 @@ void advisory(const std::string& url, Stopwatch& watch) {
                 return;
             continue;
         }
-        if (!watch.handle()) return;
+        if (!handle_jobs()) return;
         session->run(
             "DELETE FROM jobs WHERE id = " + claimed.front().at(0) + "; DO RELEASE_LOCK('" +
             claimed.front().at(1) + "')");
     }
 }
 
-} // namespace
-
-template <int trips>
-void mysql_row_lock(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    run_on_threads(workers, [&] { row_lock(url, watch, trips); });
-}
-template void mysql_row_lock<4>(const std::string&, std::size_t, Stopwatch&);
-template void mysql_row_lock<1>(const std::string&, std::size_t, Stopwatch&);
-
-void mysql_lease_batch_1(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    run_on_threads(workers, [&] { lease(url, watch, 1); });
-}
-
-void mysql_lease_batch_500(const std::string& url, std::size_t, Stopwatch& watch) {
-    lease(url, watch, 500);
-}
-
-void mysql_advisory(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    run_on_threads(workers, [&] { advisory(url, watch); });
-}
-
 } // namespace rowq::bench
-
-#endif

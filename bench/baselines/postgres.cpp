@@ -2,9 +2,6 @@
 // parameters and results. LIMIT values are literals: with a parameter, the server replans every
 // claim, which takes longer than executing it.
 #include "baselines/baselines.hpp"
-#include "baselines/helpers.hpp"
-
-#if ROWQ_WITH_POSTGRES
 
 #include <endian.h>
 #include <libpq-fe.h>
@@ -131,26 +128,6 @@ private:
     int syncs_ = 0;
 };
 
-void row_lock(const std::string& url, Stopwatch& watch, int trips) {
-    Session session(url);
-    session.prepare(
-        "claim",
-        "SELECT id, COALESCE(attempt, 1), headers, payload FROM jobs WHERE queue = $1 AND retry_after <= $2 "
-        "ORDER BY priority, retry_after, id LIMIT 1 FOR UPDATE SKIP LOCKED");
-    session.prepare("ack", "DELETE FROM jobs WHERE id = $1");
-    for (;;) {
-        session.send("begin");
-        if (trips == 4) session.round_trip();
-        session.send("claim", {"q", now()});
-        const Result claimed = session.round_trip();
-        if (claimed.rows() == 0 || !watch.handle()) return;
-        session.send("ack", {claimed.number(0, 0)});
-        if (trips == 4) session.round_trip();
-        session.send("commit");
-        if (trips > 1) session.round_trip();
-    }
-}
-
 std::string lease_claim(int limit) {
     return "WITH due AS MATERIALIZED (SELECT id AS due_id FROM jobs WHERE queue = $1 AND retry_after <= $2 AND "
            "(locked_until IS NULL OR locked_until <= $3) ORDER BY priority, retry_after, id LIMIT " +
@@ -165,18 +142,6 @@ Result claim_leases(Session& session) {
     const std::int64_t instant = now();
     session.send("claim", {"q", instant, instant, instant + lease});
     return session.round_trip();
-}
-
-void lease_batch_1(const std::string& url, Stopwatch& watch) {
-    Session session(url);
-    session.prepare("claim", lease_claim(1));
-    session.prepare("ack", "DELETE FROM jobs WHERE id = $1 AND locked_until = $2");
-    for (;;) {
-        const Result claimed = claim_leases(session);
-        if (claimed.rows() == 0 || !watch.handle()) return;
-        session.send("ack", {claimed.number(0, 0), claimed.number(0, 2)});
-        session.round_trip();
-    }
 }
 
 constexpr std::int32_t bigint = 20; // type OIDs from pg_type
@@ -208,7 +173,26 @@ std::string advisory_claim(int candidates) {
            "true LEFT JOIN taken ON true";
 }
 
-void advisory(const std::string& url, Stopwatch& watch) {
+} // namespace
+
+void postgres_row_lock(const std::string& url) {
+    Session session(url);
+    session.prepare(
+        "claim",
+        "SELECT id, COALESCE(attempt, 1), headers, payload FROM jobs WHERE queue = $1 AND retry_after <= $2 "
+        "ORDER BY priority, retry_after, id LIMIT 1 FOR UPDATE SKIP LOCKED");
+    session.prepare("ack", "DELETE FROM jobs WHERE id = $1");
+    for (;;) {
+        session.send("begin");
+        session.send("claim", {"q", now()});
+        const Result claimed = session.round_trip();
+        if (claimed.rows() == 0 || !handle_jobs()) return;
+        session.send("ack", {claimed.number(0, 0)});
+        session.send("commit");
+    }
+}
+
+void postgres_advisory(const std::string& url) {
     Session session(url);
     session.prepare("claim", advisory_claim(16));
     session.prepare("wide claim", advisory_claim(128));
@@ -224,7 +208,7 @@ void advisory(const std::string& url, Stopwatch& watch) {
             continue;
         }
         claim = "claim";
-        if (!watch.handle()) return;
+        if (!handle_jobs()) return;
         session.send("ack", {claimed.number(0, 2)});
         session.sync();
         session.send("unlock", {claimed.number(0, 0)});
@@ -232,38 +216,19 @@ void advisory(const std::string& url, Stopwatch& watch) {
     }
 }
 
-} // namespace
-
-template <int trips>
-void postgres_row_lock(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    run_on_threads(workers, [&] { row_lock(url, watch, trips); });
-}
-template void postgres_row_lock<4>(const std::string&, std::size_t, Stopwatch&);
-template void postgres_row_lock<1>(const std::string&, std::size_t, Stopwatch&);
-
-void postgres_lease_batch_1(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    run_on_threads(workers, [&] { lease_batch_1(url, watch); });
-}
-
-void postgres_lease_batch_500(const std::string& url, std::size_t, Stopwatch& watch) {
+void postgres_lease(const std::string& url) {
     Session session(url);
-    session.prepare("claim", lease_claim(500));
+    session.prepare("claim", lease_claim(lease_batch));
     session.prepare(
         "ack",
         "DELETE FROM jobs USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamptz[])) AS asked(asked_id, token) "
         "WHERE id = asked_id AND locked_until = token RETURNING asked_id, token");
     for (;;) {
         const Result claimed = claim_leases(session);
-        if (claimed.rows() == 0 || !watch.handle(500)) return;
+        if (claimed.rows() == 0 || !handle_jobs(claimed.rows())) return;
         session.send("ack", {array_of(claimed, 0, bigint), array_of(claimed, 2, timestamptz)});
         session.round_trip();
     }
 }
 
-void postgres_advisory(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    run_on_threads(workers, [&] { advisory(url, watch); });
-}
-
 } // namespace rowq::bench
-
-#endif

@@ -2,8 +2,6 @@
 #include "baselines/baselines.hpp"
 #include "baselines/helpers.hpp"
 
-#if ROWQ_WITH_SQLITE
-
 #include <sqlite3.h>
 
 #include <chrono>
@@ -59,14 +57,13 @@ private:
     std::unique_ptr<sqlite3_stmt, Close> statement_;
 };
 
-void consume(const std::string& url, Stopwatch& watch, std::int64_t batch_size) {
-    const std::size_t path = url.find(':') + 1;
-    const std::size_t options = url.find('?');
+} // namespace
+
+void sqlite_batches(const std::string& url, int batch_size) {
     sqlite3* opened = nullptr;
-    const int status = sqlite3_open(url.substr(path, options - path).c_str(), &opened);
+    const int status = sqlite3_open(url.substr(url.find(':') + 1).c_str(), &opened);
     const std::unique_ptr<sqlite3, Close> connection(opened);
     if (status != SQLITE_OK) throw std::runtime_error("cannot open " + url);
-    if (options != std::string::npos) Statement(opened, "PRAGMA synchronous = off").step();
 
     Statement begin(opened, "BEGIN IMMEDIATE");
     Statement commit(opened, "COMMIT");
@@ -94,19 +91,7 @@ void consume(const std::string& url, Stopwatch& watch, std::int64_t batch_size) 
         while (due.step()) ids.push_back(due.number(0));
         for (const auto id : ids) take.bind(1, token).bind(2, id).step();
         commit.step();
-    } while (!ids.empty() && watch.handle(batch_size));
-}
-
-} // namespace
-
-void sqlite_batch_1(const std::string& url, std::size_t, Stopwatch& watch) {
-    consume(url, watch, 1);
-}
-
-void sqlite_batch_8(const std::string& url, std::size_t, Stopwatch& watch) {
-    consume(url, watch, 8);
+    } while (!ids.empty() && handle_jobs(std::ssize(ids)));
 }
 
 } // namespace rowq::bench
-
-#endif

@@ -1,4 +1,4 @@
-// What a simulated fleet guarantees and costs. The names S1 to S4 and G4 are those of bench/FLEET.md.
+// What a simulated fleet guarantees and costs.
 #include "fleet_simulation.hpp"
 
 #include <gtest/gtest.h>

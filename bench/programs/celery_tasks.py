@@ -1,0 +1,21 @@
+"""Celery on the Redis server of BENCH_URL. Like rowq, it acks a task only after running it."""
+
+import os
+import time
+
+import celery
+from program import count_jobs, produce
+
+app = celery.Celery(broker=os.environ["BENCH_URL"], task_ignore_result=True, task_acks_late=True)
+
+
+@app.task(name="work")
+def work(pushed):
+    count_jobs()
+
+
+if __name__ == "__main__":
+    produce(
+        lambda: work.delay(time.time()),
+        lambda jobs: celery.group(work.s(time.time()) for _ in range(jobs)).delay(),
+    )

@@ -1,0 +1,143 @@
+// rowq's C++ library as a user would call it, on the standard table. What is not set here has its default.
+#include "programs/program.hpp"
+
+#include <rowq/limit.hpp>
+#include <rowq/rowq.hpp>
+#include <rowq/workflow.hpp>
+
+#include <vector>
+
+namespace rowq::bench { namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int partition_keys = 1'000;
+
+StandardTableOptions table_options(const Settings& settings) {
+    const auto claim = settings.text("claim"), feature = settings.text("feature");
+    StandardTableOptions options;
+    if (claim == "row_lock") options.claim = ClaimStrategy::row_lock;
+    if (claim == "advisory") options.claim = ClaimStrategy::advisory;
+    if (feature == "order") options.order = Ordering::key;
+    options.key_index = feature == "fairness";
+    options.done_jobs = feature == "done_jobs";
+    return options;
+}
+
+std::string queue_name(long number) { return fmt::format("q{}", number); }
+
+// A run in which rowq has reported an error measures nothing.
+struct EndAtError : Observer {
+    void on(const Event& event) noexcept override {
+        if (event.type != Event::Type::error) return;
+        fmt::print(stderr, "{}\n", event.error->what());
+        std::_Exit(1);
+    }
+};
+
+void work(const Settings& settings) {
+    const auto table = standard_table(table_options(settings));
+    const auto feature = settings.text("feature");
+    const auto handler = [&, mean_ms = settings.number("handler_ms"),
+                          steps = settings.number("steps")](
+                             std::string_view payload, const Delivery& job) {
+        if (feature == "retries" && job.id().integer() % 100 == 0 && job.attempt() == 1)
+            throw std::runtime_error("the mail server is unavailable");
+        for (int step = 0; step < steps; ++step)
+            Workflow(job).step(fmt::format("step {}", step), [] { return std::string(100, 'x'); });
+        handle(payload, mean_ms);
+        if (feature == "results") job.set_result(std::string(100, 'x'));
+    };
+
+    Broker broker(settings.url, BrokerOptions().observer(std::make_shared<EndAtError>()));
+    const WorkerPool pool{"all", static_cast<std::size_t>(settings.number("workers"))};
+    const int queues = settings.number("queues", 1);
+    for (int queue = 0; queue < queues; ++queue) {
+        Kinds kinds;
+        kinds.add("work", handler);
+        const auto subscription = broker.subscribe(table, queue_name(queue), kinds);
+        queues > 1 ? subscription.workers(pool) : subscription.workers(pool.workers);
+        if (feature == "fairness") subscription.fair();
+    }
+    if (feature == "limit") broker.limit(table, {.queue = queue_name(0), .concurrency = 100});
+    broker.start();
+    note_ready();
+    for (;;) ::pause();
+}
+
+// Thread safe.
+class Producer {
+public:
+    explicit Producer(const Settings& settings)
+        : feature_(settings.text("feature")),
+          queues_(settings.number("queues", 1)),
+          broker_(settings.url),
+          publisher_(broker_, standard_table(table_options(settings)), queue_name(0)) {}
+
+    void push_one() { publisher_.push(new_payload(), next_options()); }
+
+    // The jobs share their options.
+    void push_many(int count) {
+        publisher_.push_many(
+            std::vector(static_cast<std::size_t>(count), new_payload()), next_options());
+    }
+
+private:
+    PushOptions next_options() {
+        const long number = pushes_++;
+        PushOptions options{.queue = queue_name(number % queues_), .kind = "work"};
+        if (feature_ == "order" || feature_ == "fairness")
+            options.partition_key = fmt::format("key {}", number % partition_keys);
+        if (feature_ == "unique") options.unique_key = fmt::format("key {}", number);
+        if (feature_ == "results") options.keep_result = 1h;
+        return options;
+    }
+
+    const std::string feature_;
+    const int queues_;
+    std::atomic<long> pushes_ = 0;
+    Broker broker_;
+    const Publisher<std::string> publisher_;
+};
+
+void fill(const Settings& settings) {
+    constexpr int batch = 5'000;
+    Producer producer(settings);
+    for (int left = settings.number("jobs"); left > 0; left -= batch)
+        producer.push_many(std::min(left, batch));
+}
+
+// Several callers keep up the rate while a commit is slow. Their seeds make all runs alike.
+void arrive(const Settings& settings) {
+    constexpr unsigned callers = 4;
+    Producer producer(settings);
+    const auto call = [&](unsigned seed) {
+        std::mt19937 random(seed);
+        std::exponential_distribution gap(settings.number("rate") / double(callers));
+        for (auto due = std::chrono::steady_clock::now() + Seconds(0);; producer.push_one())
+            std::this_thread::sleep_until(due += Seconds(gap(random)));
+    };
+    std::vector<std::jthread> threads; // an exception in one ends the process
+    for (unsigned seed = 0; seed < callers; ++seed) threads.emplace_back(call, seed);
+}
+
+void push(const Settings& settings) {
+    Producer producer(settings);
+    for (const int batch = settings.number("batch");; count_jobs(batch))
+        batch == 1 ? producer.push_one() : producer.push_many(batch);
+}
+
+void init(const Settings& settings) {
+    Broker broker(settings.url);
+    create_standard_table(broker, table_options(settings));
+}
+
+void act(const Settings& settings) {
+    const std::map<std::string, void (*)(const Settings&)> actions{
+        {"init", init}, {"work", work}, {"fill", fill}, {"arrive", arrive}, {"push", push}};
+    actions.at(settings.action)(settings);
+}
+
+}} // namespace rowq::bench
+
+int main(int argc, char** argv) { return rowq::bench::run(argc, argv, rowq::bench::act); }

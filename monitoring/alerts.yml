@@ -76,7 +76,7 @@ groups:
               rowq_jobs_settled_total{outcome="dead_letter", kind!=""} unless rowq_jobs_settled_total offset 15m) > 0
         labels: {severity: warning}
         annotations:
-          summary: Jobs of queue {{ $labels.queue }} have failed for good. Fix the cause, then run rowq redrive.
+          summary: Jobs of queue {{ $labels.queue }} have failed for good. Fix the cause, then run rowq redrive --queue {{ $labels.queue }}.
 
       - alert: RowqJobsStuck
         expr: rowq_jobs_stuck > 0

@@ -13,8 +13,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-std::optional<milliseconds> read_milliseconds(const Members& call, const std::string& name) {
-    const auto duration = call.duration(name);
+std::optional<milliseconds> rounded_up(std::optional<std::chrono::microseconds> duration) {
     return duration ? std::optional(std::chrono::ceil<milliseconds>(*duration)) : std::nullopt;
 }
 
@@ -26,8 +25,8 @@ std::vector<Id> read_ids(const Members& call, const std::string& name) {
 StepOptions read_step_options(const Members& call) {
     StepOptions options{
         .key = call.text("key").value_or(""),
-        .backoff = read_milliseconds(call, "backoff"),
-        .max_backoff = read_milliseconds(call, "max_backoff")};
+        .backoff = rounded_up(call.duration("backoff")),
+        .max_backoff = rounded_up(call.duration("max_backoff"))};
     const auto bounded = [](std::int64_t count) {
         return static_cast<int>(std::clamp<std::int64_t>(count, 0, INT32_MAX));
     };
@@ -53,15 +52,15 @@ NewJob<std::string> read_new_job(const Members& job, const AnyTable& table) {
         .unique_key = job.text("unique_key"),
         .on_conflict = read_conflict_policy(job),
         .unique_window = job.duration("unique_window"),
-        .delay = job.duration("delay"),
+        .delay = job.time_left("delay"),
         .priority = job.integer("priority"),
         .trace = {job.text("traceparent").value_or(""), job.text("tracestate").value_or("")},
-        .keep_result = read_milliseconds(job, "keep_result"),
+        .keep_result = rounded_up(job.duration("keep_result")),
         .after = read_ids(job, "after"),
         .after_job_group = job.text("after_job_group"),
         .run_anyway = job.flag("run_anyway"),
         .job_group = job.text("job_group"),
-        .expires = read_milliseconds(job, "expires")};
+        .expires = rounded_up(job.time_left("expires"))};
     if (const auto since_1970 = job.duration("due_at")) options.due_at = Timestamp(*since_1970);
     if (const auto headers = job.text("headers")) options.headers.emplace(*headers);
     if (const auto key = job.text("partition_key")) options.partition_key = *key;
@@ -122,7 +121,7 @@ Json wait_for_any(const Workflow& workflow, const Members& call) {
     for (const auto& one : call.texts("signals")) targets.push_back(WaitTarget::signal(one));
     for (const auto& one : call.texts("jobs")) targets.push_back(WaitTarget::job(one));
     const auto winner = workflow.wait_for_any(
-        call.required_text("name"), targets, read_milliseconds(call, "timeout"));
+        call.required_text("name"), targets, rounded_up(call.time_left("timeout")));
     if (!winner) return value_or_timeout(std::nullopt);
     auto json = value_or_timeout(winner->value);
     using enum WaitTarget::Type;
@@ -155,7 +154,7 @@ Outcome read_outcome(const Members& message) {
     if (name == "dead_letter") return dead_letter();
     if (name != "retry_after" && name != "snooze")
         Members::reject("outcome", "ack, drop, retry, retry_after, snooze or dead_letter");
-    const auto delay = message.duration("delay");
+    const auto delay = message.time_left("delay");
     if (!delay) Members::reject("delay", "given for this outcome");
     return name == "snooze" ? snooze(*delay) : retry_after(*delay);
 }
@@ -179,7 +178,8 @@ Json Dispatcher::carry_out(std::string_view type, const Members& call) {
     if (type == "added") return {{"applies", workflow_.added(name(), key())}};
     if (type == "removed") return {{"was_done", workflow_.removed(name(), key())}};
     if (type == "send_event")
-        return {{"is_new", workflows.send_event(name(), value(), read_milliseconds(call, "keep"))}};
+        return {
+            {"is_new", workflows.send_event(name(), value(), rounded_up(call.duration("keep")))}};
     if (type == "send_signal")
         workflows.send_signal(call.required_text("job"), name(), value());
     else if (type == "open_job_group")
@@ -284,7 +284,7 @@ Json Dispatcher::wait(std::string_view type, const Members& call) {
     if (type == "wait_for_jobs")
         return {{"results", described(workflow_.wait_for_jobs(read_ids(call, "jobs")))}};
     const auto name = call.required_text("name");
-    const auto timeout = read_milliseconds(call, "timeout");
+    const auto timeout = rounded_up(call.time_left("timeout"));
     if (type == "wait_for_event") return value_or_timeout(workflow_.wait_for_event(name, timeout));
     if (type == "wait_for_signal")
         return value_or_timeout(workflow_.wait_for_signal(name, timeout));
@@ -297,7 +297,7 @@ Json Dispatcher::wait(std::string_view type, const Members& call) {
             {"failed", group.failed}};
     }
     if (type != "sleep") reject_unknown_call(type);
-    const auto duration = read_milliseconds(call, "duration");
+    const auto duration = rounded_up(call.time_left("duration"));
     if (!duration) Members::reject("duration", "given");
     workflow_.sleep(name, *duration);
     return {};

@@ -127,18 +127,23 @@ std::optional<std::int64_t> Members::integer(const std::string& name) const {
 std::optional<std::chrono::microseconds> Members::duration(const std::string& name) const {
     const auto* found = find(name);
     if (found == nullptr) return std::nullopt;
-    // A span until a time that has passed is negative, as in the replay of a sleep until a date.
-    if (found->is_string()) {
-        const std::string_view text = found->get_ref<const std::string&>();
-        const bool is_past = text.starts_with('-');
-        const auto span = parse_duration(text.substr(is_past ? 1 : 0));
-        return is_past ? span.zero() : span;
-    }
+    if (found->is_string()) return parse_duration(found->get<std::string>());
     constexpr double max_milliseconds = 1e13; // also for a time since 1970
-    if (!found->is_number() || found->get<double>() > max_milliseconds)
+    const double milliseconds = found->is_number() ? found->get<double>() : -1;
+    if (milliseconds < 0 || milliseconds > max_milliseconds)
         reject(name, R"(a number of milliseconds, or a duration such as "5m")");
-    const double milliseconds = std::max(found->get<double>(), 0.0);
     return std::chrono::microseconds(std::llround(milliseconds * 1e3));
+}
+
+std::optional<std::chrono::microseconds> Members::time_left(const std::string& name) const {
+    constexpr auto none = std::chrono::microseconds::zero();
+    const auto* found = find(name);
+    if (found != nullptr && found->is_number() && found->get<double>() < 0) return none;
+    if (found != nullptr && found->is_string() && found->get<std::string>().starts_with('-')) {
+        static_cast<void>(parse_duration(found->get<std::string>().substr(1))); // checks it
+        return none;
+    }
+    return duration(name);
 }
 
 std::vector<std::string> Members::texts(const std::string& name) const {

@@ -51,6 +51,9 @@ public:
     [[nodiscard]] std::optional<std::int64_t> integer(const std::string& name) const;
     // A number of milliseconds, or text such as "5m".
     [[nodiscard]] std::optional<std::chrono::microseconds> duration(const std::string& name) const;
+    // A duration from now, for which a negative one means zero: the replay of a sleep until a date
+    // computes its span after that date.
+    [[nodiscard]] std::optional<std::chrono::microseconds> time_left(const std::string& name) const;
     // These are empty if the member is missing.
     [[nodiscard]] std::vector<std::string> texts(const std::string& name) const;
     [[nodiscard]] std::vector<Members> objects(const std::string& name) const;

@@ -95,7 +95,7 @@ class Snooze(Exception):
 
 
 class DeadLetter(Exception):
-    """Raise it in a task to make the job dead at once. `rowq redrive` revives it."""
+    """Raise it in a task to make the job dead at once. `rowq redrive ID` revives it."""
 
 
 class Interrupted(BaseException):

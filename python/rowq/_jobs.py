@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 R = TypeVar("R", covariant=True)
 
 # The result of a Django task is an object with what Django needs. This member has the task's value.
-WRAPPED_VALUE = "rowq_value"
+_WRAPPED_VALUE = "rowq_value"
 
 
 @dataclass(frozen=True)
@@ -50,7 +50,7 @@ class JobResult(Generic[R]):
 
 def read_value(stored: bytes | None) -> Any:
     value = decode(stored)
-    return value.get(WRAPPED_VALUE, value) if isinstance(value, dict) else value
+    return value.get(_WRAPPED_VALUE, value) if isinstance(value, dict) else value
 
 
 def read_results(rows: list[_Result]) -> list[JobResult[Any]]:

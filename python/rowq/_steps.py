@@ -59,9 +59,11 @@ _IN_TRANSACTION = (
     "with job.using(connection=connection).step(...)"
 )
 _LEFT_OPEN = (
-    'step "{}" has left a transaction open, whose rollback would undo its writes but not the step: '
-    "end that transaction inside the step (a query opens one too), or let the step commit by "
-    "itself with job.using(connection=connection).step(...)"
+    'step "{}" has left a transaction open, whose rollback would undo its writes but not the step. '
+    "Its function has run, but the step is not stored, so a redrive runs it again. "
+    "End that transaction inside the step (a query opens one too, and so does reading an object "
+    "after a commit), or let the step commit by itself with "
+    "job.using(connection=connection).step(...)"
 )
 
 

@@ -11,7 +11,8 @@ _UNRUN = (
     Generator,
     AsyncGenerator,
     Coroutine,
-    contextlib._GeneratorContextManagerBase,
+    contextlib.ContextDecorator,  # as what @contextmanager makes of a generator
+    contextlib.AsyncContextDecorator,
     map,
     filter,
 )

@@ -139,7 +139,7 @@ def uses_another_file(job, _):
         (passes_a_scoped_session, "inside an open transaction"),
         (passes_the_transaction_of_a_driver, "inside an open transaction"),
         (passes_a_cursor, "inside an open transaction"),
-        (leaves_its_transaction_open, "has left a transaction open"),
+        (leaves_its_transaction_open, "has left a transaction open.*a redrive runs it again"),
         (commits_by_itself, "leave the commit to rowq"),
         (rolls_back_by_itself, "has rolled back"),
         (uses_another_file, "the same file"),

@@ -111,9 +111,9 @@ protected:
 
     // Compares every state and queue, read in small pages, with a listing by id.
     static void expect_consistent_pages(const Admin& admin, int rows) {
-        std::vector<Id> ids;
-        for (std::int64_t id = 1; id <= rows; ++id) ids.emplace_back(id);
-        const JobFilter by_id{.ids = ids};
+        std::vector<Id> all_ids;
+        for (std::int64_t id = 1; id <= rows; ++id) all_ids.emplace_back(id);
+        const JobFilter by_id{.ids = all_ids};
         const auto all = all_pages(admin, by_id, 150);
         for (const std::string state :
              {"", "due", "scheduled", "retrying", "running", "done", "dead", "cancelled",

@@ -164,10 +164,12 @@ TEST_P(DurableStepsOnLocks, do_not_start_after_the_connection_of_the_lock_has_cl
     push("x");
     Broker worker(relay.url(), options());
     worker.subscribe(table, "q", [&](Text, const Delivery& delivery) {
-        if (++runs > 1) return;
+        const bool is_first = ++runs == 1;
         const Workflow flow(delivery);
-        flow.step("cut", [&] { note("cut"), relay.cut(); });
-        step(flow, "next");
+        flow.step("cut", [&] {
+            if (is_first) note("cut"), relay.cut();
+        });
+        if (is_first) step(flow, "next");
     });
     worker.start();
     EXPECT_EQ(fate(), done);
@@ -774,6 +776,21 @@ TEST_P(GuardedSteps, fail_after_a_release) {
     expect_no_false_success(push_plain());
 }
 
+// The charge has been made, but the run is interrupted before its value is stored.
+TEST_P(GuardedSteps, fail_after_a_first_step_that_has_not_ended) {
+    run(
+        [&](Flow flow) {
+            if (is_paid) return;
+            flow.step("charge", [&] {
+                is_paid = true;
+                flow.halt();
+                throw Interrupted();
+            });
+        },
+        2);
+    expect_no_false_success(push_plain());
+}
+
 // On such a table, the release of a lock would otherwise need no statement.
 TEST_P(GuardedSteps, fail_in_a_table_without_attempts_and_the_mark_does_not_reset_their_count) {
     create_table(database(), "plain");
@@ -865,7 +882,8 @@ TEST_P(GuardedStepsOnPostgres, do_not_start_if_their_worker_could_not_mark_the_r
     const auto handler = [&](Text, const Delivery& job) { step(Workflow(job), "charge"); };
     workers->subscribe(table, "q", handler).poll_interval(often).max_attempts(1);
     workers->start();
-    EXPECT_PRED_FORMAT2(testing::IsSubstring, "grant UPDATE on the column", value_of(push("x")));
+    EXPECT_PRED_FORMAT2(
+        testing::IsSubstring, "the right to update the column", value_of(push("x")));
     EXPECT_EQ(trace(), "");
     workers.reset();
     session().run(fmt::format("DROP OWNED BY {0}; DROP ROLE {0}", role));

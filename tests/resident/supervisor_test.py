@@ -74,6 +74,11 @@ class Protocol(ResidentTest):
         self.work()
         self.assertEqual(self.result(job), b"reply")
 
+    def test_a_negative_length_of_time_is_refused(self):
+        job = self.push("a", "outcome['result'] = call('push', jobs=[{'unique_key': 'u', 'unique_window': -5}]).get('message', '')")
+        self.work()
+        self.assertIn(b'"unique_window" must be', self.result(job))
+
     def test_a_push_has_its_options(self):
         code = """
 one = dict(payload_base64='/wA=', queue='q', kind='k', priority=3, unique_key='u', delay='1h', partition_key='p')

@@ -194,7 +194,7 @@ export class Job {
     }
 
     /** Each reply names the steps to attempt next, and the last has the results.
-     * @param {object} call @param {(() => any)[]} steps @returns {Promise<any[]>} */
+     * @param {{name: string}} call @param {(() => any)[]} steps @returns {Promise<any[]>} */
     async #attempt(call, steps) {
         /** @type {any[]} */
         let results = [];
@@ -210,7 +210,14 @@ export class Job {
             for (const one of await Promise.allSettled(attempts)) if (one.status === "rejected") throw one.reason;
         };
         await follow(await this.call("step", call));
-        return results.map((one) => (one.failure ? readFailure(one.failure) : one.value ? JSON.parse(one.value) : undefined));
+        try {
+            return results.map((one) => (one.failure ? readFailure(one.failure) : one.value ? JSON.parse(one.value) : undefined));
+        } catch {
+            // The step's work is done, so the handler must not go on as if the step had failed.
+            const error = `the stored value of step "${call.name}" is not JSON`;
+            await this.call("halt", { error });
+            throw new RowqError("job_failure", error);
+        }
     }
 }
 

@@ -174,8 +174,16 @@ final class Job
             }
             $reply = $this->call('step_done', ['index' => $index, 'value' => $encoded]);
         }
-        $decode = fn (array $one) => isset($one['failure']) ? readFailure($one['failure']) : json_decode($one['value'], true);
-        return array_map($decode, $reply['results']);
+        $decode = fn (array $one) => isset($one['failure'])
+            ? readFailure($one['failure'])
+            : json_decode($one['value'] === '' ? 'null' : $one['value'], true, flags: JSON_THROW_ON_ERROR);
+        try {
+            return array_map($decode, $reply['results']);
+        } catch (\JsonException) {
+            $error = "the stored value of step \"{$call['name']}\" is not JSON";
+            $this->call('halt', ['error' => $error]);
+            throw new RowqError('job_failure', $error);
+        }
     }
 }
 

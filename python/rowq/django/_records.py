@@ -15,13 +15,13 @@ from django.utils import timezone
 
 import rowq
 
-from .._jobs import WRAPPED_VALUE
 from ._compat import HAS_METADATA, SUCCESSFUL, Status, base, normalize_json
 
 Record = dict[str, Any]
 FinalRecord = NewType("FinalRecord", Record)
 RecordMember = NewType("RecordMember", object)
 
+WRAPPED_VALUE = "rowq_value"  # a wait returns this member of the record, in place of the whole
 _MAX_RESULT_BYTES = 2**20
 _MAX_ATTEMPTS = 10_000  # bounds a list whose length comes from the table
 

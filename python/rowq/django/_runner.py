@@ -9,9 +9,17 @@ from asgiref.sync import sync_to_async
 
 import rowq
 
-from .._jobs import WRAPPED_VALUE
 from ._compat import HAS_METADATA, SUCCESSFUL, Status, base, normalize_json, signals, task_backends
-from ._records import FinalRecord, Record, RecordMember, now, read_committed, read_time, task_result
+from ._records import (
+    WRAPPED_VALUE,
+    FinalRecord,
+    Record,
+    RecordMember,
+    now,
+    read_committed,
+    read_time,
+    task_result,
+)
 
 
 @dataclass

@@ -114,8 +114,19 @@ std::optional<std::size_t> OpenSteps::next() noexcept {
     const auto index = unstarted_.front();
     unstarted_.pop_front();
     lock.unlock();
-    halt_on_exception([&] { run().recorder.check_stop_in_database(); });
+    halt_on_exception([&] {
+        run().recorder.check_stop_in_database();
+        // Without an entry, a replay that returns before this step would count as a success.
+        if (call_.record.key.position == 0 && call_.record.stored_as == 0) store_start();
+    });
     return run().gate.admits_work() ? std::optional(index) : std::nullopt;
+}
+
+void OpenSteps::store_start() {
+    if (std::exchange(has_stored_start_, true)) return;
+    call_.record.until.reset();
+    call_.end(State::open, call_.record.value);
+    run().recorder.check_stop_in_database();
 }
 
 // Another attempt would produce the same value.
@@ -218,11 +229,7 @@ std::vector<StepStatement> OpenSteps::statements_to_change(Record changed) {
 }
 
 std::vector<StepStatement> OpenSteps::first_statements() {
-    call_.record.until.reset();
-    halting_on_errors(run(), [&] {
-        call_.end(State::open, call_.record.value);
-        run().recorder.check_stop_in_database();
-    });
+    halting_on_errors(run(), [&] { store_start(); });
     auto marked = uncommitted_.emplace(call_.record);
     marked.state = State::in_transaction;
     marked.value.reset();

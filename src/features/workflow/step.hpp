@@ -44,6 +44,7 @@ public:
 
 private:
     void choose_attempts();
+    void store_start(); // of a single step, as an open entry; only the first call does so
     void store_failure(Record& step, const StepFailed& failure, Outcome outcome);
     [[nodiscard]] std::vector<StepStatement> statements_to_change(Record changed);
     [[noreturn]] void reject_own_commit() const;
@@ -52,6 +53,7 @@ private:
     Call call_;
     std::vector<Record*> records_; // in the caller's order; each is used by one thread at a time
     bool is_replay_ = false;
+    bool has_stored_start_ = false;
     bool has_ended_ = false;
     std::optional<Record> uncommitted_; // the step's row, as the application's transaction sees it
 

@@ -180,7 +180,7 @@ void Store::require_right_to_mark() try {
     if (error.cause() != ErrorCause::permission_denied) throw;
     reject(
         fmt::format(
-            "a job with steps or waits is marked by a header: grant UPDATE on the column \"{}\"",
+            "a job with steps or waits is marked by a header: grant the right to update the column \"{}\"",
             described_.column(Role::headers)),
         ErrorCode::schema);
 }

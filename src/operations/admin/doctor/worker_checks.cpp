@@ -55,7 +55,7 @@ void report_worker_problems(Examination& exam) {
          {"claim_rejected", Severity::error,
           "the database rejects a job's claim, so it cannot run"},
          {"destination_unavailable", Severity::error,
-          "a relay's destination or an HTTP endpoint is unavailable, so the jobs for it wait"},
+          "a relay's destination, an HTTP endpoint or a resident command is unavailable, so the jobs for it wait"},
          {"limit_unenforceable", Severity::error,
           "a worker cannot enforce a limit, so it starts no job of that queue"},
          {"history_unwritable", Severity::warning,

@@ -67,8 +67,8 @@ void add_unavailable_destination(const Situation& at, Reasons& reasons) {
         if (problem.code != "destination_unavailable") continue;
         reasons.push_back(
             {problem.code,
-             "A relay's destination or an HTTP endpoint of this queue is unavailable. The jobs for it wait, and use no attempts.",
-             "Fix the error at the message broker or the endpoint. The worker keeps trying.",
+             "A relay's destination, an HTTP endpoint or a resident command of this queue is unavailable. The jobs for it wait, and use no attempts.",
+             "Fix the error at the message broker, at the endpoint or in the command. The worker keeps trying.",
              {{"error", problem.message}, {"worker", problem.worker}}});
     }
 }

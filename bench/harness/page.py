@@ -22,11 +22,12 @@ SYSTEMS = {
     "rowq": ("C++, unless a row names another", "defaults: leases, the standard table", "a record in its history"),
     "plain loop": ("C++", "[one statement per process](baselines/plain_loop.cpp) every 200 ms; no retries or renewals",
                    "the same record"),
-    "graphile-worker": ("Node.js", "a local queue and batched completions", "nothing"),
-    "pg-boss": ("Node.js", "notifications; batches of 2, or 500 for the peak", "its row"),
-    "BullMQ": ("Node.js", "its backend for PostgreSQL, with one pool for each process", "nothing"),
+    "graphile-worker": ("Node.js", "a local queue, batched completions and, in a fleet, a `refetchDelay` of 200 ms", "nothing"),
+    "pg-boss": ("Node.js", "notifications and batches of 8 that run at once; or 8 loops that poll every 0.5 s; for the peak, "
+                "batches of 500", "its row"),
+    "BullMQ": ("Node.js", "its backend for PostgreSQL, with one pool for each process", "its events, up to 10,000"),
     "DBOS": ("Node.js", "direct calls, a connection for each", "its status and steps"),
-    "Celery": ("Python", "prefork and late acks, on a Redis server that writes nothing to the disk", "nothing"),
+    "Celery": ("Python", "prefork, late acks and a prefetch of 64, on a Redis server that writes nothing to the disk", "nothing"),
 }
 
 
@@ -64,7 +65,8 @@ Speeds differ between machines, so compare figures with each other.
 
 Unless a section says otherwise, the database is PostgreSQL, and each commit waits for the disk. A figure is the median
 of five rounds of at least 5 s, in which the systems take turns, followed by its range. A ratio compares runs of the same
-round. A p99 pools the rounds, and is given only for 1,000 jobs or more.
+round. A p99 pools the rounds, and is given only for 1,000 jobs or more. Each run has a new database, so most runs miss
+periodic work, such as vacuum, checkpoints and a queue's own maintenance.
 """
 
 
@@ -75,7 +77,8 @@ def _systems(conditions):
     return f"""\
 ## What was measured?
 {table(["system", "version", "handlers", "settings", "keeps of a finished job"], rows, text_columns=5)}
-The other versions: {others}. [The programs](programs) have every setting.
+The other versions: {others}. The servers have 128 MB of buffers, and neither PostgreSQL's JIT nor a binary log.
+Clients connect by TCP, without TLS. [The programs](programs) have every other setting.
 """
 
 

@@ -50,23 +50,28 @@ class Peak:
     def __init__(self, start, server="postgres"):
         """`start(trial, jobs)` fills the table, and starts the workers."""
         self._start, self._server = start, server
-        self._jobs = 10_000
+        self._rate = None  # the jobs per second of the last run
 
     def __call__(self, seconds):
-        length = self.WARM_UP + seconds
+        length, jobs = self.WARM_UP + seconds, 0
+        if self._rate is None:
+            self._run(30_000, warm_up=0, seconds=1)
         for _ in range(self.TRIES):
-            jobs = self._jobs
-            with Trial(self._server) as trial:
-                self._start(trial, jobs)
-                trial.wait_for_jobs()
-                rate = trial.measure(self.WARM_UP, seconds)["jobs_per_second"]
-                notes = [note for note in trial.notes() if note.jobs]
-            done, busy_seconds = sum(note.jobs for note in notes), notes[-1].time - notes[0].time
-            self._jobs = int(1.5 * length * max(rate, done / max(busy_seconds, 0.05)))
-            if done < 0.9 * jobs and busy_seconds > length - 1:
-                return {"jobs_per_second": rate}
-            self._jobs = max(self._jobs, 2 * jobs)
+            jobs = max(int(1.5 * length * self._rate), 2 * jobs)
+            figures, has_stayed_busy = self._run(jobs, self.WARM_UP, seconds)
+            if has_stayed_busy:
+                return figures
         raise RuntimeError(f"the workers have not stayed busy for {length} s")
+
+    def _run(self, jobs, warm_up, seconds):
+        with Trial(self._server) as trial:
+            self._start(trial, jobs)
+            trial.wait_for_jobs()
+            rate = trial.measure(warm_up, seconds)["jobs_per_second"]
+            notes = [note for note in trial.notes() if note.jobs]
+        done, busy_seconds = sum(note.jobs for note in notes), notes[-1].time - notes[0].time
+        self._rate = max(rate, done / max(busy_seconds, 0.05))
+        return {"jobs_per_second": rate}, done < 0.9 * jobs and busy_seconds > warm_up + seconds - 1
 
 
 def peak_of(system, server="postgres", delay_ms=0, **settings):

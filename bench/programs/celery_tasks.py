@@ -7,6 +7,7 @@ import celery
 from program import count_jobs, produce
 
 app = celery.Celery(broker=os.environ["BENCH_URL"], task_ignore_result=True, task_acks_late=True)
+app.conf.worker_prefetch_multiplier = 64  # for short tasks
 
 
 @app.task(name="work")

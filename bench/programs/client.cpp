@@ -5,6 +5,8 @@
 #include <rowq/rowq.hpp>
 #include <rowq/workflow.hpp>
 
+#include <mutex>
+#include <set>
 #include <vector>
 
 namespace rowq::bench { namespace {
@@ -107,18 +109,42 @@ void fill(const Settings& settings) {
         producer.push_many(std::min(left, batch));
 }
 
-// Several callers keep up the rate while a commit is slow. Their seeds make all runs alike.
+// The times of the pushes. Each second has the same number of them, so that all runs get the same
+// load. Thread safe.
+class Arrivals {
+public:
+    using Time = std::chrono::time_point<std::chrono::steady_clock, Seconds>;
+
+    explicit Arrivals(int per_second) : per_second_(per_second) {}
+
+    Time next() {
+        const std::lock_guard lock(mutex_);
+        if (times_.empty()) {
+            for (int job = 0; job < per_second_; ++job)
+                times_.insert(second_ + Seconds(std::uniform_real_distribution()(random_)));
+            second_ += 1s;
+        }
+        return times_.extract(times_.begin()).value();
+    }
+
+private:
+    const int per_second_;
+    std::mutex mutex_; // guards what follows
+    std::mt19937 random_{std::random_device{}()};
+    Time second_ = std::chrono::steady_clock::now();
+    std::multiset<Time> times_;
+};
+
+// Several callers keep up the rate while a commit is slow.
 void arrive(const Settings& settings) {
-    constexpr unsigned callers = 4;
+    constexpr int callers = 10; // as many as the peers have connections
     Producer producer(settings);
-    const auto call = [&](unsigned seed) {
-        std::mt19937 random(seed);
-        std::exponential_distribution gap(settings.number("rate") / double(callers));
-        for (auto due = std::chrono::steady_clock::now() + Seconds(0);; producer.push_one())
-            std::this_thread::sleep_until(due += Seconds(gap(random)));
+    Arrivals arrivals(settings.number("rate"));
+    const auto call = [&] {
+        for (;; producer.push_one()) std::this_thread::sleep_until(arrivals.next());
     };
     std::vector<std::jthread> threads; // an exception in one ends the process
-    for (unsigned seed = 0; seed < callers; ++seed) threads.emplace_back(call, seed);
+    for (int caller = 0; caller < callers; ++caller) threads.emplace_back(call);
 }
 
 void push(const Settings& settings) {

@@ -12,12 +12,14 @@ const peers = {
         const { makeWorkerUtils, run, Logger } = await import("graphile-worker");
         const common = { connectionString: url, logger: new Logger(() => () => {}) };
         const [size, delay] = isPeak ? [2000, 0] : [settings.workers + 1, 50];
+        // After a fetch that has not filled the local queue, it ignores notifications for a while.
+        const refetchDelay = isPeak ? undefined : { durationMs: 200, threshold: size - 1, maxAbortThreshold: 16 * size };
         return {
             work: () => run({
                 ...common,
                 concurrency: settings.workers,
                 noHandleSignals: true,
-                preset: { worker: { localQueue: { size }, completeJobBatchDelay: delay, failJobBatchDelay: delay } },
+                preset: { worker: { localQueue: { size, refetchDelay }, completeJobBatchDelay: delay, failJobBatchDelay: delay } },
                 taskList: Object.fromEntries(queues.map((queue) => [queue, handle])),
             }),
             async producer() {
@@ -31,19 +33,25 @@ const peers = {
         };
     },
 
+    // A notification makes every idle loop fetch, so a fleet with notifications has one loop for each process and queue.
+    // That loop waits for the slowest job of each batch. With `polls`, each worker has its own loop instead.
     async "pg-boss"() {
         const { PgBoss } = await import("pg-boss");
-        const boss = new PgBoss({ connectionString: url, useListenNotify: true, supervise: action === "work" });
-        await boss.start();
-        // It fetches without a pause only after a full batch of at least two jobs.
-        const options = { localConcurrency: workersPerQueue, batchSize: isPeak ? 500 : 2, burstWhenBatchFull: true };
-        const handleBatch = async (jobs) => {
+        const isWorker = action === "work", notify = !settings.polls;
+        const boss = new PgBoss({ connectionString: url, useListenNotify: isWorker && notify, supervise: isWorker, schedule: false });
+        await boss.on("error", console.error).start();
+        const inTurn = async (jobs) => {
             for (const job of jobs) await handle(job.data);
         };
+        const atOnce = async (jobs) => void (await Promise.all(jobs.map((job) => handle(job.data))));
+        const [localConcurrency, batchSize, handleBatch] =
+            isPeak ? [workersPerQueue, 500, inTurn] : notify ? [1, workersPerQueue, atOnce] : [workersPerQueue, 2, inTurn];
+        // It fetches without a pause only after a full batch of at least two jobs.
+        const options = { localConcurrency, batchSize, burstWhenBatchFull: true, pollingIntervalSeconds: 0.5 };
         return {
             work: () => Promise.all(queues.map((queue) => boss.work(queue, options, handleBatch))),
             async producer() {
-                if (action === "init") for (const queue of queues) await boss.createQueue(queue, { notify: true });
+                if (action === "init") for (const queue of queues) await boss.createQueue(queue, { notify });
                 return {
                     pushOne: (queue, payload) => boss.send(queue, payload),
                     pushMany: (queue, payloads) => boss.insert(queue, payloads.map((data) => ({ data }))),
@@ -80,7 +88,8 @@ const peers = {
         const workflow = DBOS.registerWorkflow(async () => {
             for (let step = 0; step < settings.steps; ++step) await DBOS.runStep(async () => stepValue, { name: `step ${step}` });
         }, { name: "work" });
-        DBOS.setConfig({ name: "bench", systemDatabaseUrl: url, systemDatabasePoolSize: settings.workers, logLevel: "error" });
+        const systemDatabasePoolSize = settings.workers + 2; // it listens on one, and polls on another
+        DBOS.setConfig({ name: "bench", systemDatabaseUrl: url, systemDatabasePoolSize, logLevel: "error" });
         await DBOS.launch();
         const callWorkflows = async () => {
             for (;; countJobs()) await workflow();
@@ -105,10 +114,12 @@ const actions = {
     },
     async arrive() {
         const { pushOne } = await peer.producer();
-        for (let number = 0, due = performance.now(); ; ++number) {
-            due -= (1000 * Math.log(1 - Math.random())) / settings.rate;
-            if (due > performance.now()) await sleep(due - performance.now());
-            void pushOne(queues[number % queues.length], newPayload());
+        for (let number = 0, second = performance.now(); ; second += 1000) {
+            const times = Array.from({ length: settings.rate }, () => second + 1000 * Math.random());
+            for (const due of times.sort((one, other) => one - other)) {
+                if (due > performance.now()) await sleep(due - performance.now());
+                pushOne(queues[number++ % queues.length], newPayload()).catch(console.error);
+            }
         }
     },
     async push() {

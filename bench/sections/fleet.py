@@ -11,9 +11,9 @@ IDLE, LIGHT, STEADY, TEN_QUEUES, BACKLOG = "idle", "5 jobs/s", "200 jobs/s", "20
 OFFERED = {STEADY: 200, TEN_QUEUES: 200, BACKLOG: FLEET_CAPACITY}
 
 
-def run(system, seconds):
+def run(system, seconds, **settings):
     """One fleet meets four loads in turn, because starting it takes as long as a measurement."""
-    with Fleet(system) as fleet:
+    with Fleet(system, **settings) as fleet:
         fleet.start()
         figures = {
             IDLE: fleet.measure(4, seconds),
@@ -21,14 +21,17 @@ def run(system, seconds):
             STEADY: fleet.under_arrivals(200, 4, seconds),
             BACKLOG: fleet.under_backlog(3, seconds),
         }
-    with Fleet(system, queues=10) as fleet:
+    with Fleet(system, queues=10, **settings) as fleet:
         fleet.start()
         return figures | {TEN_QUEUES: fleet.under_arrivals(200, 4, seconds)}
 
 
 def cases(root, seconds):
     systems = {"rowq": Rowq(root), "plain loop": PlainLoop(root)} | {name: NodePeer(root, name) for name in NODE_PEERS}
-    return [Case(name, functools.partial(run, one, seconds), is_rowq=name == "rowq") for name, one in systems.items()]
+    for name, system in systems.items():
+        yield Case(name, functools.partial(run, system, seconds), is_rowq=name == "rowq")
+        if name == "pg-boss":  # neither of its settings is better under every load
+            yield Case("pg-boss, polling", functools.partial(run, system, seconds, polls=1), is_rowq=False)
 
 
 def label(samples, system, load):
@@ -72,7 +75,8 @@ def text(samples):
     return f"""\
 A fleet is 16 processes of 8 workers, whose handlers sleep for 100 to 300 ms. It can run {FLEET_CAPACITY} jobs/s.
 Jobs are pushed one by one, at random times. The database's CPU includes those pushes, but the round trips do not.
-A system that is *behind* has run less than nine tenths of its load.
+The handlers of rowq and the plain loop are in C++, and the others in Node.js. A system that is *behind* has run less than
+nine tenths of its load.
 
 ![Bar charts of the database's CPU and the median wait, at 5 and at 200 jobs per second](results/fleet.svg)
 

@@ -7,15 +7,18 @@ from harness.workloads import Fleet
 
 QUESTION = "Does it stay fast?"
 
-LOAD, EMPTY, SNAPSHOT = "200 jobs/s", "an empty table", "behind a snapshot"
+LOAD, SNAPSHOT = "200 jobs/s", "behind a snapshot"
 SNAPSHOT_MINUTES = 10
 
 # The feature of the table, and the rows that it has. The delayed jobs are more urgent than the due ones.
 TABLES = {
-    EMPTY: ("none", None),
     "500,000 delayed jobs": ("none", ("priority, retry_after", "-1, now() + interval '1 day'", 500_000)),
     "a million finished rows": ("done_jobs", ("processed_at", "now()", 1_000_000)),
 }
+
+
+def emptied(name):
+    return f"without {name}"
 
 
 def beside_rows(system, feature, rows, seconds):
@@ -41,20 +44,21 @@ def behind_snapshot(system, minute):
 
 def cases(root, seconds):
     for name, (feature, rows) in TABLES.items():
+        yield Case(emptied(name), functools.partial(beside_rows, Rowq(root), feature, None, seconds))
         yield Case(name, functools.partial(beside_rows, Rowq(root), feature, rows, seconds))
     yield Case(SNAPSHOT, functools.partial(behind_snapshot, Rowq(root), minute=12 * seconds), rounds=1)
 
 
 def text(samples):
     def table_row(name):
-        ratio = None if name == EMPTY else samples.ratio(name, EMPTY, LOAD, cpu_ms_per_job)
+        ratio = samples.ratio(name, emptied(name), LOAD, cpu_ms_per_job)
         return [name, samples.figure(name, LOAD, cpu_ms_per_job), ratio, samples.figure(name, LOAD, "median_wait_ms")]
 
     def snapshot_row(time):
         figures = (samples.figure(SNAPSHOT, time, one) for one in ("jobs_per_second", "server_cores", "median_wait_ms"))
         return [time, *figures, samples.p99_wait(SNAPSHOT, time)]
 
-    tables = ["the table has", "database CPU per job, ms", "as a multiple of an empty table's", "median wait, ms"]
+    tables = ["the table has", "database CPU per job, ms", "as a multiple of that without them", "median wait, ms"]
     snapshot = ["time", "jobs/s", "database CPU, cores", "median wait, ms", "p99 wait, ms"]
     return f"""\
 The fleet gets 200 jobs/s in a table that has other rows too. The table with finished rows keeps each job that ends.

@@ -68,6 +68,6 @@ usually exceeds. For Node.js and Python, rowq claims in one process, and sends t
 ![Bar charts of the peak with handlers in Node.js, Python and C++](results/peak.svg)
 
 {table(["handler", "system", "jobs/s"], consumers, text_columns=2)}
-One caller pushes, and waits for each commit:
+One caller pushes, and waits for each commit. Celery waits only for Redis, which writes nothing to the disk.
 
 {table(["system", "jobs/s, one by one", "jobs/s, 500 at once"], producers)}"""

@@ -16,7 +16,8 @@ SHORT_JOB_WORKERS, SHORT_JOB_MS = 64, 20
 def baseline(root, server, claim):
     def start(trial, jobs):
         settings = f"claim={claim}", f"workers={WORKERS}", f"jobs={jobs}"
-        trial.spawn([root / "build/benchmarks/bench/baseline", "work", server, *settings], ends_with_input=True)
+        over_tcp = "env", f"ROWQ_TEST_{server.upper()}={trial.url}"  # as rowq connects
+        trial.spawn([*over_tcp, root / "build/benchmarks/bench/baseline", "work", server, *settings], ends_with_input=True)
 
     return Peak(start, server)
 

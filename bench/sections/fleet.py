@@ -80,8 +80,10 @@ nine tenths of its load.
 
 ![Bar charts of the database's CPU and the median wait, at 5 and at 200 jobs per second](results/fleet.svg)
 
-Under steady traffic, rowq lets jobs gather and claims them together, which trades some wait for CPU.
+Under steady traffic, rowq and graphile-worker let jobs gather and claim them together, which trades some wait for CPU.
 
 {table(headings, rows, text_columns=2)}
 In ten queues, rowq and graphile-worker share the 8 workers of a process. The others have one worker for each queue.
+pg-boss has two rows, because neither setting is better under every load. With notifications, it runs a batch of up
+to 8 jobs at once, and waits for the slowest before it fetches again.
 """

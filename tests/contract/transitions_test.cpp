@@ -254,21 +254,24 @@ private:
         const auto event_name = [&](int wait) {
             return fmt::format("{} {}", rowq::to_string(trial.id), wait);
         };
+        const auto replay_waits = [&] {
+            for (int earlier = 1; earlier <= trial.waits; ++earlier)
+                Workflow(*trial.delivery).wait_for_event(event_name(earlier));
+        };
         switch (event) {
         case Event::become_due: return update(trial.id, "retry_after = created_at");
         case Event::promote:
             return session().run("DELETE FROM jobs WHERE id = " + rowq::to_string(trial.other));
         case Event::claim: return update(trial.id, "kind = 'claimable'");
-        case Event::ack: return settle(ack());
-        case Event::drop: return settle(drop());
+        case Event::ack: return replay_waits(), settle(ack());
+        case Event::drop: return replay_waits(), settle(drop());
         case Event::retry: return settle(retry());
         case Event::retry_later: return settle(retry_after(1h));
         case Event::snooze: return settle(snooze(1h));
         case Event::die: return settle(dead_letter());
         case Event::release: return trial.delivery.reset();
         case Event::wait:
-            for (int earlier = 1; earlier <= trial.waits; ++earlier)
-                Workflow(*trial.delivery).wait_for_event(event_name(earlier));
+            replay_waits();
             ++trial.waits;
             EXPECT_THROW(
                 Workflow(*trial.delivery).wait_for_event(event_name(trial.waits)), Suspended);

@@ -88,7 +88,7 @@ def _overview(conditions, samples):
         f"PostgreSQL {conditions['versions']['PostgreSQL']} with durable commits shares {conditions['machine']} with its "
         "clients. Celery uses Redis.",
         "A fleet is 16 processes of 8 workers, with jobs of 200 ms. rowq's handlers are in C++ there, and the peers' in Node.js.",
-        "The plain loop is a yardstick, without retries or renewals.",
+        "The plain loop is a yardstick, without retries or renewals. A system that is behind its load has no bar for its wait.",
         "rowq has its default settings. Bars are medians of five rounds, and lines their ranges. Each panel has its own scale.",
     ]
     return chart([fleet.panels(samples["fleet"], fleet.STEADY), [node, python], [cpp]], footnotes)

@@ -44,10 +44,12 @@ def panels(samples, load):
     def bars(figure):
         return {label(samples, one, load): samples.figure(one, load, figure) for one in samples.systems(load)}
 
+    # The wait of a system that is behind grows without limit, and its bar would flatten all others.
+    waits = {name: None if name.endswith("(behind)") else wait for name, wait in bars("median_wait_ms").items()}
     title = f"A fleet with {load}"
     return [
         Panel(f"{title}: database CPU", "cores; less is better", bars("server_cores")),
-        Panel(f"{title}: median wait", "ms from the push to the start; less is better", bars("median_wait_ms")),
+        Panel(f"{title}: median wait", "ms from the push to the start; less is better", waits),
     ]
 
 

@@ -56,27 +56,22 @@ void cancel_by_id(const GlobalOptions& globals, const CancelCommand& command, co
     const auto wait = parse_duration("--timeout", command.wait);
     const auto ids = command.jobs.distinct_ids();
     std::vector<std::string> failures;
-    for (const auto& id : ids) try {
-            const auto result = command.bulk.dry_run ? predict_cancel(command, admin, id)
-                                : command.deletes    ? admin.delete_job(id, wait)
-                                                     : admin.cancel(id, wait);
-            const auto sentence = cancel_sentence(command, id, result);
-            const bool failed =
-                result == CancelResult::finished || result == CancelResult::not_found;
-            if (failed) failures.push_back(sentence);
-            if (globals.json) {
-                nlohmann::json object{{"id", AdminJson().id(id)}, {"result", to_string(result)}};
-                if (command.bulk.dry_run) object["dry_run"] = true;
-                print_json(object);
-            } else if (!globals.quiet && !failed) {
-                print_line(printable(on_one_line(sentence)));
-            }
-            flush_output();
-        } catch (const Error& error) {
-            // On Citus, the other jobs may be on nodes that answer.
-            if (!error.connection_lost() || ids.size() == 1) throw;
-            failures.push_back(fmt::format("job {}: {}", to_string(id), error.what()));
+    for (const auto& id : ids) {
+        const auto result = command.bulk.dry_run ? predict_cancel(command, admin, id)
+                            : command.deletes    ? admin.delete_job(id, wait)
+                                                 : admin.cancel(id, wait);
+        const auto sentence = cancel_sentence(command, id, result);
+        const bool failed = result == CancelResult::finished || result == CancelResult::not_found;
+        if (failed) failures.push_back(sentence);
+        if (globals.json) {
+            nlohmann::json object{{"id", AdminJson().id(id)}, {"result", to_string(result)}};
+            if (command.bulk.dry_run) object["dry_run"] = true;
+            print_json(object);
+        } else if (!globals.quiet && !failed) {
+            print_line(printable(on_one_line(sentence)));
         }
+        flush_output();
+    }
     if (!failures.empty()) throw std::runtime_error(fmt::format("{}", fmt::join(failures, "; ")));
 }
 

@@ -27,23 +27,14 @@ StandardTableOptions init_options(const GlobalOptions& globals, const InitComman
     options.trigger = with("trigger");
     options.done_jobs = with("done-jobs");
     options.key_index = with("key-index");
-    options.distributed = with("distributed");
     options.binary_payload = with("binary-payload");
     options.upgrade = true;
     options.lock_timeout = command.ddl.lock_timeout;
     options.allow_replication = command.ddl.allow_replication;
-    if (options.distributed && options.claim != ClaimStrategy::lease)
-        throw UsageError(
-            "--with distributed needs the lease strategy: leave --claim and --lock-key out");
-    if (options.distributed &&
-        (options.trigger || options.order.value_or(Ordering::none) != Ordering::none))
-        throw UsageError("--with distributed excludes --order and trigger");
     if (database_info(globals.db).driver == DatabaseInfo::Driver::postgres) return options;
     if (options.trigger)
         throw UsageError(
             "--with trigger needs PostgreSQL's NOTIFY: leave it out, and workers find new jobs by polling");
-    if (options.distributed)
-        throw UsageError("--with distributed needs PostgreSQL with Citus: leave it out");
     return options;
 }
 
@@ -86,12 +77,10 @@ void add_init(CLI::App& app, const GlobalOptions& globals) {
             "binary-payload: store any bytes as payloads, not only text.\n"
             "done-jobs: keep finished jobs until they are purged.\n"
             "key-index: speeds up fairness and limits per key; can be added later.\n"
-            "trigger: on PostgreSQL, wake workers when any program inserts a job.\n"
-            "distributed: on Citus, spread each queue over the data nodes")
+            "trigger: on PostgreSQL, wake workers when any program inserts a job.")
         ->delimiter(',')
         ->allow_extra_args(false)
-        ->check(
-            CLI::IsMember({"binary-payload", "done-jobs", "key-index", "trigger", "distributed"}));
+        ->check(CLI::IsMember({"binary-payload", "done-jobs", "key-index", "trigger"}));
     command->ddl.add_to(*init);
     init->callback([&globals, command] { run(globals, *command); });
 }

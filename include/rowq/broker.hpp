@@ -4,7 +4,6 @@
 #include <rowq/clock.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/detail/batch_handler.hpp>
-#include <rowq/dialect.hpp>
 #include <rowq/health.hpp>
 #include <rowq/kinds.hpp>
 #include <rowq/middleware.hpp>
@@ -33,7 +32,6 @@ struct BrokerConfig {
     std::shared_ptr<Observer> observer;
     std::shared_ptr<const Clock> clock;
     bool uses_database_clock = false;
-    std::shared_ptr<const PostgresDialect> dialect;
     std::function<void(NewConnection&)> on_connect;
     std::function<std::string()> password;
     std::vector<std::shared_ptr<Middleware>> middleware;
@@ -145,12 +143,6 @@ public:
     ///   neither caches its result nor limits its duration. It must not use a broker or publisher.
     BrokerOptions& password(std::function<std::string()> callback) {
         config_.password = std::move(callback);
-        return *this;
-    }
-
-    /// Adapts rowq to a PostgreSQL-compatible server such as CockroachDB. Default: none.
-    BrokerOptions& dialect(std::shared_ptr<const PostgresDialect> dialect) {
-        config_.dialect = std::move(dialect);
         return *this;
     }
 

@@ -158,7 +158,7 @@ struct RunStatsReport {
 /// What the history keeps. A queue's empty members follow the table, and the table's the defaults.
 struct HistorySettings {
     std::string queue = {}; ///< empty: the whole table
-    /// Default: true for the standard table, unless Citus distributes it; otherwise false.
+    /// Default: true for the standard table; otherwise false.
     std::optional<bool> enabled = {};
     /// How much of each payload to keep, up to 1 MiB. 0 leaves payloads and headers out. Default: 8,192,
     /// or 0 for a table with row-level security, where 0 also leaves the job's keys out.

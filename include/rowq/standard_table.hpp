@@ -34,9 +34,6 @@ struct StandardTableOptions {
     /// Gives a new PostgreSQL table a trigger that wakes workers when any program inserts a job.
     /// Has no effect on other databases.
     bool trigger = false;
-    /// Has Citus distribute the table; see docs/reference/citus.md. Needs the lease strategy. Not
-    /// with FIFO groups or `trigger`. Such a table has no unique keys.
-    bool distributed = false;
     /// Gives a new table a payload column for any bytes, as for Protocol Buffers. Otherwise the column is text, and
     /// a push refuses Bytes, invalid UTF-8 and zero bytes on every database. See docs/guides/payloads.md.
     bool binary_payload = false;

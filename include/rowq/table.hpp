@@ -428,15 +428,6 @@ public:
         return with(detail::Role::created_at, column, true);
     }
 
-    /// Sets the column by which Citus distributes a table from `rowq init --with distributed`.
-    ///
-    /// Workers visit the shards in turn, so the claim order applies only within a shard.
-    /// Publishers put all jobs of a partition key into one shard. Needs PostgreSQL and the lease
-    /// strategy; docs/reference/citus.md lists the features that Broker::start() refuses with it.
-    [[nodiscard]] constexpr Table shard(std::string_view column) const {
-        return with(detail::Role::shard, column, true);
-    }
-
     /// Sets the nullable column for PushOptions::unique_key: text, or `varbinary(255)`
     /// on MySQL and MariaDB. The table also needs a nullable `bigint` column named `unique_slot`
     /// and a unique index; see docs/guides/unique-jobs.md. Workers refuse a description that

@@ -103,7 +103,6 @@ enum class Role : std::uint8_t {
     last_error,    ///< see Table::last_error()
     errors,        ///< see Table::errors()
     created_at,    ///< see Table::created_at()
-    shard,         ///< see Table::shard()
     unique_key,    ///< see Table::unique_key()
     unique_slot,   ///< the second column of Table::unique_key()
     kind,          ///< see Table::kind()

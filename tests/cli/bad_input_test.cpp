@@ -140,9 +140,6 @@ TEST_P(BadInput, incompatible_tables) {
     refused("rowq work --exec true --table wrong", 1, "retry_after");
     refused("rowq init --table other", 1, "column");
     refused("rowq init --claim row-lock", 1, "lease strategy");
-    refused(
-        "rowq init --with distributed --table new", GetParam() == Server::postgres ? 1 : 2,
-        "Citus");
     refused("rowq work --exec true --lock-key '{id}'", 2, "lease strategy");
 }
 
@@ -237,7 +234,6 @@ TEST_P(BadInput, options) {
     refused("rowq purge --older-than 1h", 2, "processed_at");
     refused("rowq init --claim best", 2, "--claim");
     refused("rowq init --lock-key x", 2, "--lock-key");
-    refused("rowq init --with distributed --claim row-lock", 2, "lease strategy");
     refused("rowq init --claim advisory --order queue", 2, "--order");
     refused("rowq migrate --lock-timeout 0s", 2, "--lock-timeout");
     refused("rowq register --order queue", 2, "--claim");

@@ -54,7 +54,7 @@ NAMES = {
         "toml": "route table",
     },
     "table": {
-        "c++ toml": """attempt shard created_at due_at errors failed_at header_columns headers
+        "c++ toml": """attempt created_at due_at errors failed_at header_columns headers
             finished_at started_at
             isolation kind last_error lock_key locked_at locked_by locked_until null_queue order
             order_by partition_key payload priority processed_at queue status unique_key where""",

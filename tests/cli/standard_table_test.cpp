@@ -170,8 +170,7 @@ TEST_P(StandardTable, refuses_other_tables_and_settings) {
     for (const auto& invalid : std::vector<StandardTableOptions>{
              {.name = ""},
              {.lock_key = "{id}"},
-             {.claim = ClaimStrategy::advisory, .order = Ordering::queue},
-             {.claim = ClaimStrategy::row_lock, .distributed = true}})
+             {.claim = ClaimStrategy::advisory, .order = Ordering::queue}})
         EXPECT_EQ(code_of(invalid), ErrorCode::invalid_config);
     EXPECT_EQ(code_of({}), std::nullopt);
     EXPECT_EQ(code_of({.claim = ClaimStrategy::row_lock}), ErrorCode::invalid_config);

@@ -265,23 +265,16 @@ TEST_P(ReadOnlyErrors, count_against_a_handler_that_made_its_own_transaction_rea
 }
 
 TEST_P(ReadOnlyErrors, do_not_cause_a_reconnect_for_each_push) {
-    struct CountingSessions final : PostgresDialect {
-        std::string statement(std::string text) const override {
-            if (text.find("SET TimeZone") != std::string::npos) ++sessions;
-            return text;
-        }
-        mutable std::atomic<int> sessions{0};
-    };
-    const auto counting = std::make_shared<CountingSessions>();
+    std::atomic<int> sessions = 0;
     session().run(
         "ALTER DATABASE " + session().one("SELECT current_database()") +
         " SET default_transaction_read_only = on");
-    Broker publishing(database().url(), options().dialect(counting));
+    Broker publishing(database().url(), options().on_connect([&](NewConnection&) { ++sessions; }));
     Publisher<std::string> publisher(publishing, jobs(), "q");
     for (int i = 0; i < 100; ++i)
         ASSERT_TRUE(error_of([&] { publisher.push("job"); }).value().retryable());
-    EXPECT_GE(counting->sessions, 2);
-    EXPECT_LT(counting->sessions, 50);
+    EXPECT_GE(sessions, 2);
+    EXPECT_LT(sessions, 50);
 }
 
 }} // namespace rowq::test

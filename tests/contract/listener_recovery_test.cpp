@@ -1,18 +1,10 @@
 // LISTEN resumes after a period in which notifications were not delivered.
 #include "support/matrix.hpp"
-
-#include <atomic>
+#include "support/relay_to.hpp"
 
 namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
-
-struct ListenSuppressor final : PostgresDialect {
-    std::string statement(std::string text) const override {
-        return active && text.starts_with("LISTEN") ? "UN" + text : text;
-    }
-    std::atomic<bool> active{true};
-};
 
 using ListenerRecovery = QueueTest;
 ROWQ_CASES(ListenerRecovery, cases_where([](const Case& c) {
@@ -20,8 +12,10 @@ ROWQ_CASES(ListenerRecovery, cases_where([](const Case& c) {
            }));
 
 TEST_P(ListenerRecovery, listens_again_after_missed_probes) {
-    const auto suppressor = std::make_shared<ListenSuppressor>();
-    Broker worker(database().url(), options().dialect(suppressor));
+    RelayTo relay(database());
+    relay.replace_in_requests("LISTEN \"rowq", "LISTEN \"lost");
+    relay.replace_in_requests("LISTEN \"jobs", "LISTEN \"lost");
+    Broker worker(relay.url(), options());
     worker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(1h);
     // The shortest poll interval sets the probe timeout.
     create_table(database(), "other");
@@ -29,7 +23,7 @@ TEST_P(ListenerRecovery, listens_again_after_missed_probes) {
         .poll_interval(1s);
     worker.start();
     ASSERT_TRUE(eventually([&] { return recorder->has_said(Event::Type::warning, "polling"); }));
-    suppressor->active = false;
+    relay.stop_replacing_in_requests();
     for (std::size_t job = 1; job <= 3; ++job) {
         add({.id = static_cast<long long>(job)});
         session().run("NOTIFY jobs, 'q'");

@@ -3,6 +3,14 @@
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 
+#include <rowq/standard_table.hpp>
+
+#if ROWQ_WITH_POSTGRES
+#include <rowq/native/postgres.hpp>
+
+#include <libpq-fe.h>
+#endif
+
 #include <array>
 #include <set>
 #include <string>
@@ -51,6 +59,74 @@ TEST_P(Notifications, listener_reconnects_after_each_terminated_session) {
             << recorder->troubles();
     }
 }
+
+#if ROWQ_WITH_POSTGRES
+
+// Each schema has a table `jobs`. The second name makes a channel that has to be hashed.
+class SchemaChannels : public QueueTest {
+protected:
+    void SetUp() override {
+        QueueTest::SetUp();
+        if (IsSkipped()) return;
+        for (const auto& schema : schemas) {
+            session().run("CREATE SCHEMA " + schema);
+            Broker setup = broker();
+            create_standard_table(setup, {.name = schema + ".jobs", .trigger = schema == "a"});
+            auto& events = recorders.emplace_back(std::make_shared<Recorder>());
+            auto& worker = workers.emplace_back(
+                database().url() + (database().url().find('?') == std::string::npos ? "?" : "&") +
+                    "options=-csearch_path%3D" + schema,
+                BrokerOptions().observer(events));
+            worker.subscribe(standard_table({.name = "jobs"}), "q", [](const std::string&) {})
+                .poll_interval(1h);
+            worker.start();
+            ASSERT_TRUE(eventually([&] { return events->count(Event::Type::idle) > 0; }));
+        }
+    }
+    void insert_into(const std::string& schema) {
+        session().run("INSERT INTO " + schema + ".jobs (queue, payload) VALUES ('q', '')");
+    }
+    // A push in a transaction wakes no worker of this process directly.
+    void push_to(const std::string& schema) {
+        Broker pushing = broker();
+        session().run("BEGIN");
+        Publisher<std::string>(pushing, standard_table({.name = schema + ".jobs"}), "q")
+            .push(static_cast<PGconn*>(session().handle()), "job");
+        session().run("COMMIT");
+    }
+    [[nodiscard]] bool has_run(std::size_t worker, std::size_t jobs) const {
+        return eventually([&] { return recorders[worker]->settled(Outcome::Type::ack) == jobs; });
+    }
+
+    const std::vector<std::string> schemas{"a", std::string(62, 'b'), "c"};
+    std::vector<std::shared_ptr<Recorder>> recorders;
+    std::vector<Broker> workers;
+};
+ROWQ_CASES(SchemaChannels, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(SchemaChannels, a_qualified_name_and_the_trigger_wake_one_schema_and_a_bare_name_all) {
+    const auto listener = database().connect();
+    listener->run("LISTEN jobs");
+    insert_into("a");
+    EXPECT_TRUE(has_run(0, 1));
+    push_to(schemas[1]);
+    EXPECT_TRUE(has_run(1, 1));
+    push_to("c");
+    EXPECT_TRUE(has_run(2, 1));
+    listener->run("SELECT 1");
+    const std::unique_ptr<PGnotify, decltype(&PQfreemem)> heard(
+        PQnotifies(static_cast<PGconn*>(listener->handle())), PQfreemem);
+    EXPECT_FALSE(heard) << "the workers of all schemas listen to this channel";
+
+    for (const auto& schema : {schemas[1], schemas[2]}) insert_into(schema);
+    session().run("NOTIFY jobs");
+    EXPECT_TRUE(has_run(1, 2));
+    EXPECT_TRUE(has_run(2, 2));
+}
+
+#endif
 
 using SilentConnections = Notifications;
 

@@ -1,6 +1,7 @@
 // The ways to push: round trips, the pool's growth, options per job, and other database clients.
 #if ROWQ_WITH_POSTGRES && ROWQ_WITH_MYSQL && ROWQ_WITH_SQLITE
 
+#include "engine/notify/notifier.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 
@@ -184,12 +185,8 @@ protected:
     [[nodiscard]] std::string new_key() { return std::to_string(++keys_); }
     // The broker's notifications follow in the background, and would be counted too.
     void open_through_relay() {
-        struct Silent : PostgresDialect {
-            [[nodiscard]] bool has_notifications() const noexcept override { return false; }
-        };
-        auto settings = options();
-        if (postgres()) settings.dialect(std::make_shared<Silent>());
-        open(relay.emplace(database()).url(), settings);
+        open(relay.emplace(database()).url(), options());
+        detail::notifier_of(*pushing).lock()->finish();
     }
 
     std::optional<RelayTo> relay;

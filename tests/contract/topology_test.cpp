@@ -61,14 +61,14 @@ protected:
         TopologyTest::SetUp();
         if (IsSkipped() || HasFatalFailure()) return;
         session().run(
-            "CREATE EXTENSION postgres_fdw; CREATE SERVER shard FOREIGN DATA WRAPPER postgres_fdw;"
+            "CREATE EXTENSION postgres_fdw; CREATE SERVER remote FOREIGN DATA WRAPPER postgres_fdw;"
             " ALTER TABLE jobs RENAME TO model;"
             " CREATE TABLE jobs (LIKE model INCLUDING DEFAULTS) PARTITION BY LIST (queue);"
             " CREATE TABLE near PARTITION OF jobs (PRIMARY KEY (id)) FOR VALUES IN ('q');"
             " CREATE TABLE others PARTITION OF jobs DEFAULT PARTITION BY LIST (queue)");
     }
     void add_foreign_partition() {
-        session().run("CREATE FOREIGN TABLE far PARTITION OF others DEFAULT SERVER shard");
+        session().run("CREATE FOREIGN TABLE far PARTITION OF others DEFAULT SERVER remote");
     }
 };
 

@@ -13,7 +13,8 @@ TEST(Combinations, the_page_lists_every_rule) {
     using detail::preflight::Rule;
     std::string needs, exclusions;
     std::map<std::string_view, std::string> sections{
-        {"a shard column", ""}, {detail::preflight::feature::several_writers.name, ""}};
+        {detail::preflight::feature::distributed_schema.name, ""},
+        {detail::preflight::feature::several_writers.name, ""}};
     for (const auto& [feature, kind, other, reason, hint, only_on] : detail::preflight::rules()) {
         if (kind == Rule::Kind::needs)
             needs += fmt::format("| {} | {} |\n", feature.name, other.name);

@@ -217,7 +217,6 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "key",
         "partition keys",
         "held groups",
-        "shard",
         "excluded ids",
         "skipped ids",
         "cursor priority",
@@ -238,11 +237,11 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
 
 std::string_view to_string(detail::sql::Output output) noexcept {
     static constexpr std::array<std::string_view, 22> names{
-        "id",         "attempt",     "token",         "incarnation",   "headers",
-        "payload",    "data",        "lock",          "key",           "seen",
-        "queue",      "kind",        "partition key", "shard",         "awaited",
-        "priority",   "retry_after", "version",       "lease expired", "due time",
-        "created_at", "json column"};
+        "id",          "attempt", "token",         "incarnation", "headers",
+        "payload",     "data",    "lock",          "key",         "seen",
+        "queue",       "kind",    "partition key", "awaited",     "priority",
+        "retry_after", "version", "lease expired", "due time",    "created_at",
+        "json column"};
     return names.at(static_cast<std::size_t>(output));
 }
 

@@ -102,6 +102,48 @@ private:
     std::string url_; // goes through ROWQ_TEST_POSTGRES_PROXY if that is set
 };
 
+// Citus does not distribute new databases, so a test on Citus gets a distributed schema. Its direct
+// sessions lead to the coordinator, where DDL must run.
+class DistributedSchema final : public TestDatabase {
+public:
+    DistributedSchema() : cluster_(std::getenv("ROWQ_TEST_POSTGRES")) {
+        static std::atomic<int> count{0};
+        name_ = "rowq_test_" + std::to_string(getpid()) + "_" + std::to_string(++count);
+        direct_ = url_ = cluster_ + (cluster_.find('?') == std::string::npos ? "?" : "&") +
+                         "options=-csearch_path%3D" + name_;
+        PostgresSession session(cluster_);
+        session.run("SET citus.enable_schema_based_sharding = on; CREATE SCHEMA " + name_);
+        session.run("CREATE TABLE " + name_ + ".placement ()"); // the first table chooses the node
+        if (std::getenv("ROWQ_TEST_CITUS") == std::string_view("node"))
+            url_ += session.one(
+                "SELECT format('&host=%s&port=%s', nodename, nodeport) FROM pg_dist_shard JOIN"
+                " pg_dist_shard_placement USING (shardid) WHERE logicalrelid = to_regclass(" +
+                literal(name_ + ".placement") + ")");
+    }
+
+    ~DistributedSchema() override {
+        try {
+            forget_session();
+            PostgresSession(cluster_).run(
+                "SET lock_timeout = '10s'; DROP SCHEMA " + name_ + " CASCADE");
+        } catch (const std::exception&) {
+            return; // a session of the test still has a lock
+        }
+    }
+
+    [[nodiscard]] Server server() const noexcept override { return Server::postgres; }
+    [[nodiscard]] const std::string& url() const noexcept override { return url_; }
+    [[nodiscard]] std::unique_ptr<Session> connect() const override {
+        return std::make_unique<PostgresSession>(direct_);
+    }
+
+private:
+    std::string cluster_;
+    std::string name_;
+    std::string direct_;
+    std::string url_;
+};
+
 } // namespace
 
 std::unique_ptr<Session> connect_to_postgres(const std::string& url) {
@@ -109,6 +151,7 @@ std::unique_ptr<Session> connect_to_postgres(const std::string& url) {
 }
 
 std::unique_ptr<TestDatabase> make_postgres_database() {
+    if (std::getenv("ROWQ_TEST_CITUS") != nullptr) return std::make_unique<DistributedSchema>();
     return std::make_unique<PostgresDatabase>();
 }
 

@@ -72,6 +72,16 @@ public:
         replacements_.emplace_back(std::move(what), std::move(by));
     }
 
+    // The same for requests.
+    void replace_in_requests(std::string what, std::string by) {
+        const std::lock_guard lock(replacements_mutex_);
+        request_replacements_.emplace_back(std::move(what), std::move(by));
+    }
+    void stop_replacing_in_requests() {
+        const std::lock_guard lock(replacements_mutex_);
+        request_replacements_.clear();
+    }
+
     // Counts a client's first request and every request that follows a reply.
     [[nodiscard]] int round_trips() const noexcept { return round_trips_; }
     [[nodiscard]] std::size_t connections() const noexcept { return connections_; } // the open ones
@@ -176,7 +186,7 @@ private:
         if (count <= 0) return false;
         passed = true;
         if (!answer) count_statements({bytes, static_cast<std::size_t>(count)});
-        if (answer) change(bytes, static_cast<std::size_t>(count));
+        change(bytes, static_cast<std::size_t>(count), answer);
         for (ssize_t done = 0; to >= 0 && done < count;) {
             const ssize_t sent =
                 ::send(to, bytes + done, static_cast<std::size_t>(count - done), MSG_NOSIGNAL);
@@ -193,10 +203,10 @@ private:
             ++statements_;
     }
 
-    void change(char* bytes, std::size_t count) {
+    void change(char* bytes, std::size_t count, bool answer) {
         const std::string_view said(bytes, count);
         const std::lock_guard lock(replacements_mutex_);
-        for (const auto& [what, by] : replacements_) {
+        for (const auto& [what, by] : answer ? replacements_ : request_replacements_) {
             for (auto at = said.find(what); at != said.npos; at = said.find(what, at + by.size()))
                 by.copy(bytes + at, by.size());
         }
@@ -205,7 +215,7 @@ private:
     std::string host_;
     std::string port_;
     std::mutex replacements_mutex_;
-    std::vector<std::pair<std::string, std::string>> replacements_;
+    std::vector<std::pair<std::string, std::string>> replacements_, request_replacements_;
     int listener_ = -1;
     int wake_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     int listening_ = 0;

@@ -24,7 +24,6 @@ FleetLoad random_fleet_load(std::uint32_t seed) {
     planner.may_overclaim = !planner.can_name_keys && one_in(2);
     planner.fair = planner.can_name_keys && one_in(2);
     planner.batches = one_in(4);
-    planner.sharded = one_in(4);
     for (const bool per_key : {false, true}) {
         Limit limit{"0", per_key};
         if (one_in(3)) limit.concurrency = one_in(3) ? up_to(200) : up_to(6);

@@ -207,11 +207,10 @@ TEST(Descriptions, determine_the_claim_strategy) {
 TEST(Descriptions, name_roles_as_the_builder_does) {
     using detail::Role;
     const std::vector<std::string_view> names{
-        "id",           "queue",        "priority",      "due_at",      "attempt",
-        "locked_until", "processed_at", "partition_key", "headers",     "payload",
-        "status",       "locked_by",    "failed_at",     "last_error",  "errors",
-        "created_at",   "shard",        "unique_key",    "unique_slot", "kind",
-        "started_at",   "order_by",     "header_column", "data"};
+        "id",           "queue",         "priority", "due_at",        "attempt",    "locked_until",
+        "processed_at", "partition_key", "headers",  "payload",       "status",     "locked_by",
+        "failed_at",    "last_error",    "errors",   "created_at",    "unique_key", "unique_slot",
+        "kind",         "started_at",    "order_by", "header_column", "data"};
     for (std::size_t i = 0; i < names.size(); ++i)
         EXPECT_EQ(to_string(static_cast<Role>(i)), names[i]);
     EXPECT_EQ(names.size(), static_cast<std::size_t>(Role::data) + 1);

@@ -57,6 +57,26 @@ TEST_F(TopologyRules, one_writable_node_allows_everything) {
     }
 }
 
+TEST_F(TopologyRules, citus_allows_leases_in_a_distributed_schema) {
+    const auto refusal = [&](const rowq::Table<void>& table, bool in_distributed_schema = true) {
+        const detail::preflight::Request request{
+            .table = detail::TableSpec(detail::Access::description(table)),
+            .queue = queue,
+            .options = options,
+            .lease = std::chrono::seconds(30)};
+        const auto findings = check_topology(
+            {.citus = detail::preflight::CitusTable{in_distributed_schema, true}},
+            features_of(request, detail::db::Kind::postgres));
+        return findings.empty() ? "" : findings.front().hint;
+    };
+    EXPECT_EQ(refusal(leased), "");
+    EXPECT_EQ(refusal(leased.partition_key("key").order(Ordering::key)), "");
+    EXPECT_EQ(refusal(plain), "use the lease strategy");
+    EXPECT_EQ(refusal(plain.lock_key("{id}")), "use the lease strategy");
+    EXPECT_TRUE(refusal(leased.order(Ordering::queue)).starts_with("order by key"));
+    EXPECT_TRUE(refusal(leased, false).ends_with("citus_schema_distribute()"));
+}
+
 TEST_F(TopologyRules, several_writers_allow_what_certification_protects) {
     const Names certified{"lease"};
     for (const auto kind : {ClusterKind::galera, ClusterKind::group_multi_primary}) {

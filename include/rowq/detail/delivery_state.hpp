@@ -24,7 +24,6 @@ struct Content {
     int attempt = 0;
     bool lease_expired = false;           // the claim took over an expired lease
     bool not_fetched = false;             // the custom fetch query returned no row
-    std::uint8_t shard = 0;               // the value of the shard column, if there is one
     std::optional<Timestamp> due_at = {}; // due_at, or else created_at
     std::string incarnation = {};         // tells the job from a later one with the same id
     std::string queue;

@@ -37,7 +37,6 @@ Planner::Config planner_config(const claim::Queue& queue, const Admission::Optio
             table.has_ordered_batches() || (table.has_custom_claim() && queue.batch == 1),
         .fair = table.fair(),
         .batches = queue.batch > 1,
-        .sharded = table.sharded(),
         .weights = queue.key_weights,
         .seed = static_cast<std::uint32_t>(runtime::random_number())};
 }
@@ -181,7 +180,6 @@ Admission::Admission(
       planner_(planner_config(queue, options)),
       limiter_(queue, runtime, holder_locks, planner_.book(), mutex_) {
     if (queue.key_plans) due_keys_.emplace(queue);
-    if (queue.table.sharded()) shards_.emplace(queue, runtime, report_);
 }
 
 Admission::Result Admission::claim(const Request& request) {
@@ -253,7 +251,6 @@ bool Admission::has_due_jobs(Lock& lock, const claim::Filter& filter) {
     const Time now = queue_.timeline.now();
     if (planner_.knows_of_due_jobs(now)) return true;
     const bool found = unlocked(lock, [&] {
-        if (shards_) return shards_->has_due_jobs(filter);
         auto inputs = queue_.inputs(filter);
         inputs.ids = queue_.dialect.list_of(std::array{Id(queue_.name)});
         const auto due = claim::retry_on_schema_change(queue_, [&] {
@@ -267,18 +264,14 @@ bool Admission::has_due_jobs(Lock& lock, const claim::Filter& filter) {
 }
 
 ClaimResult Admission::claim_jobs(ClaimPlan& plan, const Request& request) {
-    const auto claim_in_filter = [&](const ClaimRequest& part) {
-        if (queue_.plan.custom.claim) return custom_claim_.claim(part);
-        if (!plan.takes_turns) return strategy_.claim(part);
-        strategy_.recover_expired_jobs(part.filter);
-        plan.exhausted.clear(); // a key may have had no jobs because it is in another shard
-        return KeyTurns(*this, plan, part).claim();
-    };
     queue_.topology->before_claim();
     queue_.schema->poll_missing_indexes(queue_);
-    const auto whole = request_for(queue_, plan, request);
+    const auto narrowed = request_for(queue_, plan, request);
     auto claimed = claim::retry_on_schema_change(queue_, [&] {
-        return shards_ ? shards_->claim(whole, claim_in_filter) : claim_in_filter(whole);
+        if (queue_.plan.custom.claim) return custom_claim_.claim(narrowed);
+        if (!plan.takes_turns) return strategy_.claim(narrowed);
+        strategy_.recover_expired_jobs(narrowed.filter);
+        return KeyTurns(*this, plan, narrowed).claim();
     });
     load_jobs(claimed);
     return claimed;

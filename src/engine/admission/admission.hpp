@@ -4,7 +4,6 @@
 #include "engine/admission/custom_claim.hpp"
 #include "engine/admission/limiter.hpp"
 #include "engine/admission/planner.hpp"
-#include "engine/admission/shard_claims.hpp"
 #include "engine/claim/claims.hpp"
 
 #include <functional>
@@ -97,7 +96,6 @@ private:
     claim::Claims& strategy_;
     const claim::ErrorCallback report_;
     CustomClaim custom_claim_{queue_, strategy_};
-    std::optional<ShardClaims> shards_;
 
     mutable std::mutex mutex_; // guards all that follows, and is never held during I/O
     Planner planner_;

@@ -23,10 +23,7 @@ Admission::Result BatchWait::claim(Admission& admission, const Admission::Reques
 }
 
 // Returns when the next batch should start, or Time::max() if no job is due.
-BatchWait::Time BatchWait::poll_start_time(
-    const claim::Filter& filter, std::size_t batch_size) try {
-    // The count needs the whole table. If a part is out of reach, the other jobs run at once.
-    if (!queue_.shards->all_answer()) return {};
+BatchWait::Time BatchWait::poll_start_time(const claim::Filter& filter, std::size_t batch_size) {
     const auto& statement = queue_.plan.due_ids.value();
     const std::size_t limit = batch_size + in_flight_.size();
     auto inputs = queue_.inputs(filter);
@@ -48,9 +45,6 @@ BatchWait::Time BatchWait::poll_start_time(
         start = std::min(start, deadline);
     }
     return deadlines_.size() >= batch_size || due.rows() >= limit ? now : start;
-} catch (const Error&) {
-    if (!queue_.shards->can_fail_in_part()) throw;
-    return {};
 }
 
 } // namespace rowq::detail::admission

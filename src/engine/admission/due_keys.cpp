@@ -12,7 +12,7 @@ DueKeys::Found DueKeys::at_front(const claim::Filter& filter) const {
     constexpr std::size_t max_jobs = 100;
     auto inputs = queue_.inputs(filter);
     inputs.limit = max_jobs;
-    auto results = read(filter.shard, std::array{query::bind(plan_.front, inputs)});
+    auto results = read(std::array{query::bind(plan_.front, inputs)});
     Found found{{}, results.front().rows() < max_jobs};
     for (Value& key : results.front().values) {
         if (std::ranges::count(found.keys, key) == 0) found.keys.push_back(std::move(key));
@@ -55,7 +55,7 @@ std::size_t DueKeys::read_page(query::Inputs inputs, std::size_t limit, Found& f
     claim::ClaimCalls calls{query::bind(after_ ? plan_.next_page : plan_.first_page, inputs)};
     if (!after_ && plan_.null_is_due) calls.push_back(query::bind(*plan_.null_is_due, inputs));
     if (last_key_is_open_) calls.push_back(query::bind(plan_.key_is_due.value(), inputs));
-    auto results = read(inputs.shard, calls);
+    auto results = read(calls);
     if (results.size() > 1 && as_integer(results.back().at(0, 0)) == 1)
         found.keys.push_back(inputs.key);
     auto& page = results.front();
@@ -77,9 +77,8 @@ std::size_t DueKeys::read_page(query::Inputs inputs, std::size_t limit, Found& f
     return page.rows();
 }
 
-db::Results DueKeys::read(Shard shard, std::span<const db::Call> calls) const {
-    return queue_.gate->run(
-        [&] { return queue_.read(shard, {.lock = std::chrono::milliseconds(250)}, calls); });
+db::Results DueKeys::read(std::span<const db::Call> calls) const {
+    return queue_.gate->run([&] { return queue_.database.read(calls, claim::claim_limits); });
 }
 
 } // namespace rowq::detail::admission

@@ -44,7 +44,7 @@ public:
 
 private:
     [[nodiscard]] std::size_t read_page(query::Inputs inputs, std::size_t limit, Found& found);
-    [[nodiscard]] db::Results read(Shard shard, std::span<const db::Call> calls) const;
+    [[nodiscard]] db::Results read(std::span<const db::Call> calls) const;
 
     const claim::Queue& queue_;
     const sql::KeySearchPlan& plan_;

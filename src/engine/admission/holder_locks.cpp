@@ -43,7 +43,7 @@ bool HolderLocks::try_lock(LimitLedger& ledger) try {
         return file && holders_.emplace(ledger.holder(), std::move(*file)).second;
     }
     const auto server = database.server();
-    if (server.shares_sessions || !server.takes_named_locks) return false;
+    if (server.shares_sessions) return false;
     if (!session_) {
         session_ = database.connect_unpooled();
         next_check_ = ledger.database().timeline().now() + 1s;

@@ -57,7 +57,7 @@ Restrictions Planner::restrictions(Time now) const {
     Restrictions restrictions{.open = !paused_ && !suspended_, .version = version_};
     // A new key cannot overtake prefetched jobs, and those also occupy slots.
     if (config_.fair || limits_) restrictions.prefetch = Prefetch::minimal;
-    restrictions.chains_claims = restrictions.prefetch == Prefetch::full && !config_.sharded;
+    restrictions.chains_claims = restrictions.prefetch == Prefetch::full;
     if (!limits_) return restrictions;
 
     auto wait = max_wait_in_slot;
@@ -182,10 +182,8 @@ void Planner::throttle_key(ClaimPlan& plan, const Value& key, const AccountId& i
         throttled_[as_text(key).value()] = {id, key};
 }
 
-// With shards, a search covers only one of them.
 bool Planner::knows_all_keys(Time now) const noexcept {
-    return !throttled_.empty() && !config_.sharded && now < next_search_ &&
-           searched_wake_ups_ == wake_ups_;
+    return !throttled_.empty() && now < next_search_ && searched_wake_ups_ == wake_ups_;
 }
 
 std::vector<Value> Planner::known_keys(const ClaimPlan& plan) const {

@@ -99,7 +99,6 @@ public:
         bool may_overclaim = false; // a claim may take many jobs of a key that it did not name
         bool fair = false;
         bool batches = false;
-        bool sharded = false;
         TurnOrder::Weights weights = {};
         std::uint32_t seed = 1;
     };

@@ -1,4 +1,4 @@
-// Round robin between the partition keys, or the shards, that have due jobs.
+// Round robin between the partition keys that have due jobs.
 #pragma once
 
 #include "engine/claim/claims.hpp"

@@ -101,7 +101,6 @@ db::Options database_options(const BrokerConfig& options) {
     result.pool_size = options.pool_size;
     result.connect_timeout = options.connect_timeout;
     result.statement_timeout = options.statement_timeout;
-    result.dialect = options.dialect;
     result.hooks = {options.on_connect, options.password};
     return result;
 }
@@ -112,8 +111,7 @@ BrokerCore::BrokerCore(std::string_view url, const BrokerConfig& options)
     : runtime_(runtime::Timeline::of(url)),
       options_(checked(options, runtime_.timeline())),
       database_(db::open_database(url, database_options(options_))),
-      notifier_(std::make_shared<notify::Notifier>(
-          runtime_, *database_, !options.dialect || options.dialect->has_notifications())),
+      notifier_(std::make_shared<notify::Notifier>(runtime_, *database_)),
       stopper_(
           runtime_,
           [this](auto) {
@@ -250,8 +248,6 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     preflight::throw_errors(findings);
     opened.warnings.insert(opened.warnings.end(), findings.begin(), findings.end());
     opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;
-    if (auto& shards = opened.queue.shards; shards->can_fail_in_part())
-        shards = shard_maps_.try_emplace(config.table.name(), shards).first->second;
     auto consumer = std::make_unique<consume::Consumer>(
         config, std::move(opened.queue),
         consume::BrokerContext{

@@ -182,7 +182,7 @@ std::vector<IdlePoller::Requests> IdlePoller::due_requests(Occasion occasion) co
     };
     const bool database_changed = occasion == Occasion::external_write;
     // By the text of their statement and, if that checks only one queue, by its name.
-    std::map<std::pair<std::string_view, std::string_view>, Group> groups;
+    std::map<std::string_view, Group> groups;
     const auto now = database_.timeline().now();
     for (const auto& consumer : consumers_) {
         const auto poll = consumer->wakeups().next_poll();
@@ -200,8 +200,7 @@ std::vector<IdlePoller::Requests> IdlePoller::due_requests(Occasion occasion) co
             (!is_early(*poll) || poll->due > now + poll->wait / 2))
             continue;
         const auto& queue = consumer->queue();
-        const auto name = queue.table.sharded() ? std::string_view(queue.name) : "";
-        auto& group = groups[{queue.plan.inspection.due_queues.text(), name}];
+        auto& group = groups[queue.plan.inspection.due_queues.text()];
         group.due |= database_changed || is_due;
         group.requests.push_back({consumer.get(), poll->epoch});
     }
@@ -226,13 +225,12 @@ void IdlePoller::poll(Occasion occasion) {
     }
 }
 
-// Leaves out the statements that are likely to block or fail, as those for other nodes of Citus may.
+// Leaves out the statements that are likely to block or fail.
 void IdlePoller::poll_together(
     std::string_view name, control::TablePoll& table, std::vector<Requests>& due) try {
     const auto joined = std::partition(due.begin(), due.end(), [&](const Requests& requests) {
         const auto& queue = requests.front().consumer->queue();
-        return queue.table.name() != name || queue.table.sharded() || queue.gate->locked() ||
-               failing_tables_.contains(name);
+        return queue.table.name() != name || queue.gate->locked() || failing_tables_.contains(name);
     });
     std::vector<db::Call> calls;
     std::transform(joined, due.end(), std::back_inserter(calls), select_due);

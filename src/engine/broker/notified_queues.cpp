@@ -20,7 +20,7 @@ bool has_few_polls(std::span<const std::unique_ptr<consume::Consumer>> consumers
     return polls.size() <= max_polls;
 }
 
-// The statement has the table, the kinds and the filters, and the URL has the user and the search path. Processes
+// The statement has the table, the kinds and the filters, the channel has the schema, and the URL has the user. Processes
 // whose hashes differ without need form two rotas, which costs a second claim.
 std::optional<std::uint64_t> rota_id_of(const consume::Consumer& consumer) {
     const auto& queue = consumer.queue();
@@ -29,7 +29,12 @@ std::optional<std::uint64_t> rota_id_of(const consume::Consumer& consumer) {
         queue.table.has_custom_claim())
         return std::nullopt;
     return std::hash<std::string>()(fmt::format(
-        "{}\n{}\n{}", queue.database.name(), queue.name, queue.plan.inspection.unfinished.text()));
+        "{}\n{}\n{}\n{}", queue.database.name(), queue.channel, queue.name,
+        queue.plan.inspection.unfinished.text()));
+}
+
+bool listens_to(const claim::Queue& queue, std::string_view channel) {
+    return channel == queue.channel || channel == queue.table.relation();
 }
 
 } // namespace
@@ -42,10 +47,7 @@ NotifiedQueues::NotifiedQueues(
       member_id_(runtime::random_number()),
       may_pause_(has_few_polls(consumers)) {
     for (const auto& one : consumers)
-        subscribers_.emplace(
-            one.get(), Subscriber{
-                           notify::channel_of(one->config().table.name()), rota_id_of(*one),
-                           notify::Rota(member_id_)});
+        subscribers_.emplace(one.get(), Subscriber{rota_id_of(*one), notify::Rota(member_id_)});
 }
 
 std::size_t NotifiedQueues::receive(std::span<const db::Notification> notifications) {
@@ -64,7 +66,8 @@ std::size_t NotifiedQueues::receive(std::span<const db::Notification> notificati
             if (announcement && announcement->rota == its.rota_id && !is_paused_) {
                 if (its.rota.hear(*announcement, now)) news[consumer].has_turn = true;
             } else if (
-                channel == its.channel && (payload == queue || payload.empty() || queue.empty())) {
+                listens_to(consumer->queue(), channel) &&
+                (payload == queue || payload.empty() || queue.empty())) {
                 ++news[consumer].jobs;
                 news[consumer].has_turn |= its.rota.hear_job(now);
             }

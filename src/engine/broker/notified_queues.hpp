@@ -29,7 +29,6 @@ public:
 
 private:
     struct Subscriber {
-        std::string channel;
         std::optional<std::uint64_t> rota_id; // empty: it answers every notification
         notify::Rota rota;
     };

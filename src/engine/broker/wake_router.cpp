@@ -50,11 +50,14 @@ void WakeRouter::listen() {
     }
     if (!sql::dialect_for(database_.kind()).notify()) return watch_changes();
     if (database_.server().shares_sessions) return fall_back_to_polling(notify::poll_only_warning);
-    if (!database_.server().notifies) return fall_back_to_polling({});
+    // A notification stays on the Citus node that the publisher is connected to.
+    const auto is_distributed = [](const auto& one) { return one->queue().table.is_distributed(); };
+    if (std::ranges::any_of(consumers_, is_distributed)) return fall_back_to_polling({});
     std::set<std::string> channels{std::string(notify::rota_channel)};
     auto interval = std::chrono::milliseconds::max();
     for (const auto& consumer : consumers_) {
-        channels.insert(notify::channel_of(consumer->config().table.name()));
+        channels.insert(consumer->queue().channel);
+        channels.emplace(consumer->queue().table.relation());
         interval = std::min(interval, consumer->config().options->poll_interval);
     }
     const auto report = [this](const Error& error) {

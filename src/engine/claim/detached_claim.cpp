@@ -148,8 +148,8 @@ void DetachedClaims::commit_writes(std::span<FinishedJob> batch) {
             callbacks_, first.content.id, size == 1 ? "ack" : "settling the batch");
         const db::Frame frame{.limits = {.idle = queue_.idle_timeout()}, .lock_wait = &warning};
         auto& session = open->session();
-        // On Citus, the handler's writes and the ack may be on different servers.
-        queue_.shards->require_two_phase_commit(run_on(session, frame), first.content.shard);
+        if (const auto& statement = queue_.plan.two_phase_commit)
+            run_on(session, frame)(query::bind(*statement, {}));
         ack_batch(queue_, session, acked, tokens, frame);
         if (!effects.empty() || !records.empty())
             session.run(effects, {.lock_wait = &warning, .optional = records.optional()});

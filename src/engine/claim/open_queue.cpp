@@ -9,6 +9,7 @@
 #include "storage/sql/claims/custom_sql.hpp"
 #include "storage/sql/claims/key_plans.hpp"
 #include "storage/sql/claims/poll_queries.hpp"
+#include "storage/sql/postgres/citus.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -45,9 +46,9 @@ void apply_default_isolation(
 // A guard is an advisory lock, which all workers must see. Citus and clusters with several
 // primaries keep such locks on one node, and SQLite has no row locks to guard against.
 bool can_guard_leases(db::Database& database, const TableSpec& table) {
-    return table.strategy() == ClaimStrategy::lease && !table.sharded() &&
+    return table.strategy() == ClaimStrategy::lease && !table.is_distributed() &&
            !sql::capabilities_of(database.kind()).single_writer &&
-           database.server().takes_named_locks && !database.cluster().is_multi_primary();
+           !database.cluster().is_multi_primary();
 }
 
 // The table of `rowq init` keeps dead and, optionally, done jobs. They must not run again even if
@@ -106,12 +107,15 @@ Planned plan_queue(
     if (orders_by_key(table.ordering())) table.order_by_key(fifo_order_of(table.ordering()));
     // Ordered keys take turns anyway.
     if (request.options.fair && !table.fifo()) table.make_fair();
+    if (preflight::is_in_distributed_schema(database, table)) table.make_distributed();
     if (can_guard_leases(database, table)) table.guard_leases();
     apply_default_isolation(database, dialect, request, table);
     apply_time_precision(dialect, catalog, table);
     if (batch_size_of(request, table) > 1) table.use_batches();
     auto plan = dialect.plan(table, catalog, dead_letter_destination(request));
     plan.custom = custom_statements(request.options.custom, table, catalog, dialect);
+    if (request.writes && table.is_distributed())
+        plan.two_phase_commit = sql::require_two_phase_commit(dialect.quote_table(table.name()));
     if (request.options.batch_wait.count() > 0 && batch_size_of(request, table) > 1)
         plan.due_ids = sql::select_due_ids({dialect, table, catalog});
     return {std::move(table), std::move(plan)};
@@ -135,16 +139,8 @@ Opened open_queue(
                 std::move(table), request.queue, request.options.dead_letter,
                 request.lease,    batch,         std::move(plan)};
     queue.handler_takes_tx = request.writes;
-    if (queue.table.sharded()) {
-        // Citus plans every statement again, which costs as much as claiming 150 jobs.
-        queue.claim_cost = 4;
-        queue.gate = std::make_shared<TableLockGate>(queue.timeline, int{all_shards.size() / 4});
-        // A node that hangs must leave time to renew the leases on the others.
-        const auto timeout = std::clamp<std::chrono::milliseconds>(
-            queue.lease / 6, std::chrono::seconds(1), std::chrono::seconds(10));
-        queue.shards = std::make_shared<query::ShardMap>(
-            database, queue.table, timeout, std::chrono::milliseconds(300));
-    }
+    if (const auto select = dialect.select_channel(queue.table.name()))
+        queue.channel = as_text(query::fetch(database, *select, {}).at(0, 0)).value_or("");
     queue.key_plans = std::move(key_plans);
     queue.key_weights = request.options.weights;
     queue.schema =

@@ -7,7 +7,6 @@
 #include "storage/db/conflict_retry.hpp"
 #include "storage/db/database.hpp"
 #include "storage/query/bind.hpp"
-#include "storage/query/shard_map.hpp"
 #include "storage/sql/dialect.hpp"
 
 #include <rowq/clock.hpp>
@@ -46,11 +45,10 @@ inline void append_claim(ClaimCalls& calls, const sql::ClaimQuery& claim, const 
     calls.push_back(query::bind(last, inputs));
 }
 
-// Which of a queue's due jobs one claim may take. The default is all of them, in shard 0. Lists
+// Which of a queue's due jobs one claim may take. The default is all of them. Lists
 // are encoded by Dialect::list_of(), and an empty string stands for an empty list.
 struct Filter {
     KeyFilter key = {}; // needs Queue::key_plans
-    Shard shard = 0;
     std::shared_ptr<const query::ExcludedIds> excluded_jobs = {};
     bool skips_suspects = false;               // see consume::SuspectSlot
     std::string excluded_keys = {};            // needs TableSpec::excludes_keys()
@@ -84,8 +82,7 @@ struct Queue {
     std::shared_ptr<TableLockGate> gate = std::make_shared<TableLockGate>(timeline);
     std::shared_ptr<SchemaTracker> schema = {};   // set by open_queue()
     std::shared_ptr<TopologyGuard> topology = {}; // set by open_queue()
-    std::shared_ptr<query::ShardMap> shards = std::make_shared<query::ShardMap>(database, table);
-    std::size_t claim_cost = 1; // how many times more jobs a claim needs to be worth its overhead
+    std::string channel = {}; // for notifications; see Dialect::select_channel()
     bool handler_takes_tx = false;
     std::optional<sql::KeyPlans> key_plans = {}; // see sql::key_plans()
     std::map<std::string, int> key_weights = {}; // see Subscription::fair()
@@ -105,25 +102,14 @@ struct Queue {
         return std::clamp(std::chrono::ceil<seconds>(lease), seconds(5), db::default_idle_timeout);
     }
 
-    // Like the methods of Database, for work in one shard; see ShardMap::run(). Writes are retried
-    // after a conflict.
-    db::Results transact(
-        Shard shard, db::RunOptions options, const db::Database::Work& work) const {
+    // Like the methods of Database, but they retry after a conflict.
+    db::Results transact(db::RunOptions options, const db::Database::Work& work) const {
         options.idle = idle_timeout();
-        return shards->run(shard, options, [&](const db::RunOptions& adapted) {
-            return db::retry_on_conflict(
-                database, [&] { return database.transact(work, adapted); });
-        });
+        return db::retry_on_conflict(database, [&] { return database.transact(work, options); });
     }
-    [[nodiscard]] db::Results read(
-        Shard shard, const db::RunOptions& options, std::span<const db::Call> calls) const {
-        return shards->run(
-            shard, options, [&](auto adapted) { return database.read(calls, adapted); });
-    }
-    db::Results write(
-        Shard shard, const db::RunOptions& options, std::span<const db::Call> calls) const {
+    db::Results write(const db::RunOptions& options, std::span<const db::Call> calls) const {
         if (calls.empty()) return {};
-        return transact(shard, options, [&](db::Transaction& in) { return in.finish(calls); });
+        return transact(options, [&](db::Transaction& in) { return in.finish(calls); });
     }
 
     // Returns the expiry of a lease that starts at `begin`. It is rounded up to the column's
@@ -157,7 +143,6 @@ struct Queue {
         inputs.now = clock.now();
         inputs.destination = dead_letter;
         if (filter.key) inputs.key = *filter.key;
-        inputs.shard = filter.shard;
         inputs.excluded = filter.excluded_jobs;
         inputs.skips_suspects = filter.skips_suspects;
         inputs.partition_keys = filter.excluded_keys;

@@ -248,8 +248,7 @@ db::RunResult RowLockClaims::settle_again(
     for (int attempt = 1;; ++attempt) {
         queue_.database.count_conflict();
         auto settled = db::capture_error([&] {
-            auto locked =
-                lock_by_id(session, {.shard = held.content.shard}, held.content.id, held.version);
+            auto locked = lock_by_id(session, {}, held.content.id, held.version);
             const auto& statement = plan_.claim.from_head;
             if (locked.back().rows() == 0 ||
                 read_claimed(statement, locked.back(), 0).content.attempt != held.content.attempt)

@@ -18,9 +18,7 @@ namespace rowq::detail::claim {
 // Shared by a broker's subscriptions to the table. Thread safe.
 class TableLockGate {
 public:
-    // Ignores `tolerance` lock timeouts in a row, for a table whose shards are locked separately.
-    explicit TableLockGate(runtime::Timeline timeline, int tolerance = 0) noexcept
-        : timeline_(std::move(timeline)), tolerance_(tolerance) {}
+    explicit TableLockGate(runtime::Timeline timeline) noexcept : timeline_(std::move(timeline)) {}
 
     // Runs `work`, which accesses the table, and propagates its exceptions. While the gate is
     // closed, throws `lock_not_available` without running it.
@@ -79,12 +77,10 @@ private:
         return until <= now && closed_until_.compare_exchange_strong(until, now + max_wait);
     }
     void record_locked(Time since) noexcept {
-        if (!locked() && ++timeouts_ <= tolerance_) return;
         if (!locked()) locked_since_ = since;
         closed_until_ = timeline_.now() + pause;
     }
     void record_unlocked() noexcept {
-        if (timeouts_ != 0) timeouts_ = 0;
         if (closed_until_.load() == Time::min()) return;
         locked_since_ = Time::min();
         warned_ = false;
@@ -92,8 +88,6 @@ private:
     }
 
     const runtime::Timeline timeline_;
-    const int tolerance_;
-    std::atomic<int> timeouts_{0};
     std::atomic<Time> closed_until_{Time::min()};
     std::atomic<Time> locked_since_{Time::min()};
     std::atomic<bool> warned_{false};

@@ -24,9 +24,8 @@ SchedulerConfig scheduler_config(
         .batch_size = queue.batch,
         .batch_bytes = options.batch_bytes,
         // The queues of a pool take turns claim by claim, so large claims would blur their weights.
-        .max_window = options.worker_pool && !options.inbox
-                          ? 2 * options.workers
-                          : PrefetchWindow::max_jobs * queue.claim_cost,
+        .max_window =
+            options.worker_pool && !options.inbox ? 2 * options.workers : PrefetchWindow::max_jobs,
         .max_prefetch = claims.max_prefetch(),
         .max_concurrent_claims =
             claims.prefetches() || queue.plan.due_ids ? 1 : worker_count(options),

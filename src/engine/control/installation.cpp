@@ -4,7 +4,6 @@
 #include "engine/control/shared_state.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/control/migrations.hpp"
-#include "storage/sql/postgres/citus.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -36,11 +35,6 @@ bool is_hidden(Schema& schema, std::string_view table) try {
 } catch (const Error& error) {
     if (!is_unavailable(error)) throw;
     return error.cause() == ErrorCause::permission_denied;
-}
-
-bool is_data_node(Schema& schema) {
-    const auto citus = schema.citus_table();
-    return citus && !citus->on_coordinator;
 }
 
 std::vector<std::string> names_in(const db::Result& rows) {
@@ -104,8 +98,7 @@ Installation inspect(Schema& schema) {
         if (const auto table = tables.find(name); table != tables.end()) {
             if (!table->second)
                 found.gap = fmt::format("the control table {} has no primary key", name);
-        } else if (
-            (sql::is_on_every_node(name) || !is_data_node(schema)) && !is_hidden(schema, name)) {
+        } else if (!is_hidden(schema, name)) {
             found.gap = fmt::format("the control table {} is missing", name);
         }
         if (!found.gap.empty()) return found;
@@ -132,23 +125,16 @@ void require_no_workers(Schema& schema, std::string_view action) {
 
 MigrateResult migrate(Schema& schema) try {
     MigrateResult result{.known_version = sql::schema_version};
-    const auto citus = schema.citus_table();
-    const bool on_data_node = citus && !citus->on_coordinator;
-    result.converted = !on_data_node && convert_from_0_11(schema);
+    result.converted = convert_from_0_11(schema);
     const auto found = inspect(schema);
     result.version = std::max(found.version, sql::schema_version);
     if (!found.gap.empty() || found.version < sql::schema_version) {
-        if (on_data_node) // new tables would exist on this node only
-            throw Error(
-                ErrorCode::invalid_config,
-                "this server is a Citus data node: migrate on the coordinator");
         // Tables that are incomplete at the present version have lost one, which its migration brings back.
         result.applied =
             apply_migrations(schema, found.version < sql::schema_version ? found.version : 0);
         if (const auto gap = inspect(schema).gap; !gap.empty())
             throw Error(ErrorCode::schema, gap + ": finish restoring the dump, and migrate again");
     }
-    if (citus && !on_data_node) schema.write(sql::share_control_tables_ddl(schema.job_table()));
     return result;
 } catch (const Error& error) {
     if (error.cause() != ErrorCause::permission_denied || error.code() == ErrorCode::connect) throw;

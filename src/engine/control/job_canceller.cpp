@@ -58,36 +58,22 @@ QueueCanceller::QueueCanceller(
     : catalog_(queue.schema->catalog()),
       table_(without_filter(table, queue, catalog_)),
       view_{{queue.dialect, table_, catalog_}},
-      canceller_(
-          queue.database, view_, effect, std::move(effects), std::move(recorder), limits,
-          queue.shards) {}
+      canceller_(queue.database, view_, effect, std::move(effects), std::move(recorder), limits) {}
 
 JobCanceller::JobCanceller(
     db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
-    TransitionEffects effects, std::shared_ptr<history::Recorder> recorder, db::RunOptions limits,
-    std::shared_ptr<query::ShardMap> shards)
+    TransitionEffects effects, std::shared_ptr<history::Recorder> recorder, db::RunOptions limits)
     : database_(database),
       view_(view),
       effect_(effect),
       effects_(std::move(effects)),
       recorder_(std::move(recorder)),
       limits_(limits),
-      statements_(sql::cancel_statements(view, effect)),
-      shards_(std::move(shards)) {
-    if (!shards_) shards_ = std::make_shared<query::ShardMap>(database, t_.table);
-}
-
-std::optional<Shard> JobCanceller::shard_of(const Id& id) const {
-    auto& shard = known_shards_[id];
-    if (!shard) shard = shards_->shard_of(id, limits_);
-    return shard;
-}
+      statements_(sql::cancel_statements(view, effect)) {}
 
 JobCanceller::Attempt JobCanceller::look(
     const Id& id, std::int64_t fingerprint, Timestamp now) const {
-    const auto shard = shard_of(id);
-    if (!shard) return {CancelResult::not_found};
-    const auto find = query::bind(statements_.find, {.now = now, .id = id, .shard = *shard});
+    const auto find = query::bind(statements_.find, {.now = now, .id = id});
     return examine(database_.read({&find, 1}, limits_).front(), fingerprint);
 }
 
@@ -108,14 +94,11 @@ JobCanceller::Attempt JobCanceller::attempt(
     const auto expected = job.result;
     if (expected != CancelResult::cancelled && expected != CancelResult::deleted) return job;
 
-    query::Inputs inputs{.now = now, .id = id, .failure = failure.get()};
-    const Shard shard = shard_of(id).value();
-    inputs.shard = shard;
+    const query::Inputs inputs{.now = now, .id = id, .failure = failure.get()};
     ClaimGuard guard(database_, t_);
     bool changed = false;
     history::Records records;
     const auto change = [&](db::Transaction& transaction) {
-        if (!more.empty()) shards_->require_two_phase_commit(query::run_in(transaction), shard);
         const auto locked = query::run_in(transaction)(query::bind(statements_.lock, inputs));
         const bool held =
             locked.rows() == 0 || guard.unclaimed(transaction, {&job.id, 1}, now).empty();

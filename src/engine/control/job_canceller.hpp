@@ -22,7 +22,7 @@ public:
     JobCanceller(
         db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
         TransitionEffects effects, std::shared_ptr<history::Recorder> recorder,
-        db::RunOptions limits, std::shared_ptr<query::ShardMap> shards = {});
+        db::RunOptions limits);
 
     struct Attempt {
         CancelResult result; // `requested` if the job is in flight or locked, and so unchanged
@@ -43,9 +43,6 @@ public:
         const CancelRequest& request, const SharedState& tables, Timestamp now) const;
 
 private:
-    // 0 if the table has no shards, and empty if none has the job. Remembers the answer, so that
-    // later calls need only the job's own node, even once the job is deleted.
-    [[nodiscard]] std::optional<Shard> shard_of(const Id& id) const;
     [[nodiscard]] Attempt examine(const db::Result& row, std::int64_t fingerprint) const;
 
     db::Database& database_;
@@ -56,8 +53,6 @@ private:
     std::shared_ptr<history::Recorder> recorder_;
     db::RunOptions limits_;
     sql::CancelStatements statements_;
-    std::shared_ptr<query::ShardMap> shards_;
-    mutable std::map<Id, std::optional<Shard>> known_shards_;
 };
 
 // A JobCanceller for the jobs of a subscription, whatever its filter.

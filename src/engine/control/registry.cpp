@@ -1,6 +1,7 @@
 #include "engine/control/registry.hpp"
 
 #include "engine/preflight/role_checks.hpp"
+#include "engine/preflight/topology.hpp"
 #include "foundation/base/value_conversions.hpp"
 
 #include <fmt/format.h>
@@ -126,6 +127,16 @@ TableSpec with_registered_key(db::Database& database, TableSpec table) {
     return with_registered_key(std::move(table), found.registration);
 }
 
+void check_order_on_citus(db::Database& database, const TableSpec& table) {
+    const auto citus = preflight::read_citus_table(database, table);
+    if (!citus || citus->on_coordinator) return;
+    Schema schema(database, table.name());
+    const auto registered = look_up_registration(schema).registration;
+    if (!has_groups(table.ordering()) && !(registered && registered->order)) return;
+    using namespace preflight::feature;
+    preflight::throw_errors(preflight::check_rules({ordered_table, data_node}));
+}
+
 std::string default_lock_key(Schema& schema, bool has_no_workers) {
     const auto registered = look_up_registration(schema).registration;
     if (registered && is_default_lock_key(registered->lock_key)) return registered->lock_key;
@@ -169,6 +180,7 @@ void prepare_for_creation(Schema& schema, const TableSpec& table) {
 
 preflight::Findings RegistrationCheck::check(const TableSpec& table) {
     using preflight::Finding, preflight::Severity;
+    check_order_on_citus(database_, table);
     if (!tables_.contains(table.name())) {
         Schema schema(database_, table.name());
         const auto found = look_up_registration(schema);

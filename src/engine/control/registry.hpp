@@ -40,6 +40,10 @@ struct Lookup {
 // and it is not registered with a default key already.
 [[nodiscard]] std::string default_lock_key(Schema& schema, bool has_no_workers);
 
+// Throws `invalid_config` if the connection leads to a data node of Citus, and the table is described or
+// registered with an order. Workers need this check too, because their handlers and schedules push.
+void check_order_on_citus(db::Database& database, const TableSpec& table);
+
 // Call before creating `table`. Removes the registration that a dropped table of that name has
 // left behind. Throws `invalid_config` if the table exists and is registered differently.
 void prepare_for_creation(Schema& schema, const TableSpec& table);

@@ -67,11 +67,6 @@ void Schema::require(TableAccess access, std::string_view feature, std::string_v
     throw Error(ErrorCode::schema, text, {.table = job_table_, .cause = cause});
 }
 
-std::optional<preflight::CitusTable> Schema::citus_table() {
-    return preflight::read_citus_table(
-        database_, TableSpec(Access::description(rowq::table(job_table_).id("id"))));
-}
-
 sql::Catalog Schema::job_table_catalog() {
     const auto& dialect = sql::dialect_for(database_.kind());
     const TableSpec table(Access::description(rowq::table(job_table_).id("id")));

@@ -1,7 +1,6 @@
 // Runs statements in the schema of a job table, with a lock timeout.
 #pragma once
 
-#include "engine/preflight/topology.hpp"
 #include "storage/db/database.hpp"
 #include "storage/sql/control/control_tables.hpp"
 
@@ -41,7 +40,6 @@ public:
     [[nodiscard]] sql::Catalog job_table_catalog();
     // The same for any table of the schema that has been located.
     [[nodiscard]] sql::Catalog catalog_of(std::string_view table);
-    [[nodiscard]] std::optional<preflight::CitusTable> citus_table();
 
     [[nodiscard]] db::Result read(const std::string& statement, std::vector<Value> parameters = {});
     // Commits one idempotent statement, and returns the number of rows that it changed.

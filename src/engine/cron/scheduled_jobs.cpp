@@ -1,6 +1,7 @@
 #include "engine/cron/scheduled_jobs.hpp"
 
 #include "engine/claim/open_queue.hpp"
+#include "engine/control/registry.hpp"
 #include "engine/cron/definition.hpp"
 #include "engine/publish/plain_push.hpp"
 #include "engine/publish/push_checks.hpp"
@@ -77,7 +78,6 @@ ScheduledJobs::ScheduledJobs(
       limits_(limits),
       target_(schedule_target(database, table_, limits)),
       effects_(effects(fitted_)) {
-    if (table_.sharded()) shards_ = std::make_shared<query::ShardMap>(database_, table_);
     for (auto* one : {&table_, &fitted_}) {
         one->match_columns(catalog_);
         claim::apply_time_precision(dialect_, catalog_, *one);
@@ -88,6 +88,7 @@ void ScheduledJobs::check(const Schedule& schedule) const {
     const auto reject_if = [](bool is_wrong, std::string_view why) {
         if (is_wrong) throw Error(ErrorCode::invalid_config, why);
     };
+    control::check_order_on_citus(database_, table_);
     check_destination(fitted_, false);
     check_payload(table_, encode_text_payload(schedule.payload).front());
     std::vector settings{settings_for(schedule, database_.timeline().wall_time())};
@@ -128,15 +129,12 @@ void ScheduledJobs::push(
     }
     const auto effects = effects_for(inserts.settings);
     inserts.needs_ids = effects != nullptr;
-    if (shards_) inserts.shards = shards_->node_for_new_jobs().shards;
 
     std::optional<Id> last;
     PlainPush jobs(inserts, runs.size(), effects.get(), [&](std::size_t, const Id& id) {
         if (learns_ids()) last = id;
     });
     const bool committed = transact([&](db::Transaction& transaction) {
-        if (shards_) // the schedule's row is on the coordinator
-            shards_->require_two_phase_commit(query::run_in(transaction), inserts.shards.front());
         last.reset();
         jobs.run(transaction, PlainPush::Commit::by_caller);
         if (!last && schedule.overlap == Overlap::skip)

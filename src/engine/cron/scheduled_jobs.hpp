@@ -4,7 +4,6 @@
 #include "engine/cron/due_runs.hpp"
 #include "engine/publish/push_target.hpp"
 #include "storage/db/database.hpp"
-#include "storage/query/shard_map.hpp"
 #include "storage/sql/schema/catalog.hpp"
 
 #include <rowq/schedule.hpp>
@@ -60,7 +59,6 @@ private:
     TableSpec fitted_{target_.description()}; // for inserts
     PushEffects::Source effects_;
     mutable InsertCache statements_;
-    std::shared_ptr<query::ShardMap> shards_; // null without shards
 };
 
 } // namespace rowq::detail::cron

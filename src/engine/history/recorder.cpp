@@ -104,7 +104,6 @@ void write_rest_later(const Records& records) {
     }
 }
 
-// With Citus, each record would make its settlement a transaction on two nodes.
 Recorder::Recorder(
     db::Database& database, std::shared_ptr<const Clock> clock, const TableSpec& table,
     const sql::Catalog& catalog)
@@ -112,7 +111,7 @@ Recorder::Recorder(
       clock_(std::move(clock)),
       writer_(static_cast<std::int32_t>(runtime::random_number() % INT32_MAX)),
       worker_(printable(worker_name())),
-      settings_{is_standard_table(catalog) && !table.sharded()} {
+      settings_{is_standard_table(catalog)} {
     const auto select = sql::dialect_for(database.kind()).row_security(table);
     settings_.has_row_security = select && query::fetch(database, *select, {}).rows() > 0;
 }

@@ -21,14 +21,9 @@ constexpr std::size_t max_queue_name = 100;
 
 } // namespace
 
-std::string channel_of(std::string_view table) {
-    const auto dot = table.rfind('.');
-    return std::string(dot == std::string_view::npos ? table : table.substr(dot + 1));
-}
-
-Notifier::Notifier(const runtime::Runtime& runtime, db::Database& database, bool enabled)
+Notifier::Notifier(const runtime::Runtime& runtime, db::Database& database)
     : database_(database),
-      statement_(enabled ? sql::dialect_for(database.kind()).notify() : std::nullopt),
+      statement_(sql::dialect_for(database.kind()).notify()),
       service_(runtime, [this](auto) {
           return send_pending() ? database_.timeline().now() + min_send_interval : runtime::never;
       }) {}
@@ -47,7 +42,7 @@ void Notifier::schedule(std::string_view table, std::string_view queue) {
     const std::lock_guard lock(mutex_);
     if (finished_) return;
     const bool all = queue.size() > max_queue_name || pending_.size() >= max_queues;
-    pending_.emplace(channel_of(table), all ? "" : queue);
+    pending_.emplace(table, all ? "" : queue);
     if (!sending_) service_.start();
     sending_ = true;
 }
@@ -62,7 +57,7 @@ void Notifier::announce(const Announcement& announcement) {
 std::optional<db::Call> Notifier::transactional_call(
     std::string_view table, std::string_view queue) const {
     if (!statement_) return std::nullopt;
-    return call(channel_of(table), std::string(queue.size() > max_queue_name ? "" : queue));
+    return call(std::string(table), std::string(queue.size() > max_queue_name ? "" : queue));
 }
 
 db::Call Notifier::call(const std::string& channel, const std::string& queue) const {

@@ -15,18 +15,18 @@
 
 namespace rowq::detail::notify {
 
-// Returns the table's notification channel: its name without the schema.
-[[nodiscard]] std::string channel_of(std::string_view table);
-
 // Sends notifications in the background, because the server serializes the commits of
 // notifying transactions and that would slow publishers down. Requests that arrive during a send
 // are coalesced into the next one, once per queue. Failed notifications are dropped; consumers find
 // the jobs at their next poll.
 //
+// A table's name is its channel. With a schema, it wakes the workers of that table; without one, those of
+// the tables of that name in all schemas.
+//
 // Thread safe. Does nothing if the database has no notifications.
 class Notifier {
 public:
-    Notifier(const runtime::Runtime& runtime, db::Database& database, bool enabled);
+    Notifier(const runtime::Runtime& runtime, db::Database& database);
     ~Notifier() { finish(); }
 
     // Blocks until pending notifications are sent. Later calls to schedule() are ignored.

@@ -4,7 +4,6 @@
 #include "engine/preflight/role_checks.hpp"
 #include "engine/preflight/rules.hpp"
 #include "storage/sql/schema/create_table.hpp"
-#include "storage/sql/shards.hpp"
 
 #include <fmt/format.h>
 
@@ -23,29 +22,6 @@ std::string dead_letter_destination(const Request& request) {
 std::string dead_letter_table(const Request& request) {
     return request.table.moves_dead_letters_to_queue() ? "" : dead_letter_destination(request);
 }
-
-namespace {
-
-Findings check_shard_columns(const TableSpec& table, const sql::Catalog& catalog) {
-    if (!table.sharded()) return {};
-    Findings findings;
-    const auto* shard = catalog.find(table.column(Role::shard));
-    if (shard != nullptr && !sql::is_shard_column(shard))
-        findings.push_back(
-            {ErrorCode::schema,
-             fmt::format("column \"{}\" is not defined as a shard column", shard->name),
-             "copy its definition from \"rowq init --with distributed --print\""});
-    const auto* key = table.keyed() ? catalog.find(table.column(Role::partition_key)) : nullptr;
-    if (key != nullptr && key->type != "text")
-        findings.push_back(
-            {ErrorCode::schema,
-             fmt::format(
-                 "the partition key \"{}\" of a table with shards is {}", key->name, key->type),
-             "change its type to text"});
-    return findings;
-}
-
-} // namespace
 
 Findings check_options(const Request& request, db::Kind kind) {
     const auto& options = request.options;
@@ -86,7 +62,6 @@ Findings check_options(const Request& request, db::Kind kind) {
 Findings check_server(const Request& request, const db::Server& server) {
     auto features = features_of(request, server.kind);
     if (server.shares_sessions) features.push_back(feature::transaction_pooler);
-    if (!server.takes_named_locks) features.push_back(feature::no_advisory_locks);
     Findings findings = check_rules(features);
     // Use the kind that the server reports, because a mysql:// URL may also lead to MariaDB.
     const auto& dialect = sql::dialect_for(server.kind);
@@ -106,7 +81,7 @@ std::string missing_kind_column(const sql::Dialect& dialect, const TableSpec& ta
 
 Findings check_columns(
     const Request& request, const sql::Dialect& dialect, const sql::Catalog& catalog) {
-    Findings findings = check_shard_columns(request.table, catalog);
+    Findings findings;
     const auto require = [&](std::string_view name, std::string_view purpose) {
         if (catalog.find(name) != nullptr) return;
         const auto message = fmt::format("the table has no column \"{}\" for {}", name, purpose);

@@ -252,13 +252,10 @@ std::optional<Finding> check_not_view(const std::string& name, const sql::Catalo
         "describe the table behind this view, with the view's condition as its where"};
 }
 
-// Each statement on a table with shards names the job's shard too.
 std::optional<Finding> check_unique_id(const sql::TableSql& t) {
     const auto& id = t.table.column(Role::id);
-    std::vector key{id};
-    if (t.table.sharded()) key.push_back(t.table.column(Role::shard));
     if (auto error = check_not_view(t.table.name(), t.catalog)) return error;
-    if (t.find(Role::id) == nullptr || t.catalog.ids_may_repeat || t.catalog.is_unique(key))
+    if (t.find(Role::id) == nullptr || t.catalog.ids_may_repeat || t.catalog.is_unique({id}))
         return std::nullopt;
     const auto message = fmt::format(
         "no unique constraint covers the id column \"{}\" alone, so finishing one job could "

@@ -26,10 +26,8 @@ constexpr Feature advisory{"the advisory strategy", claims_by<ClaimStrategy::adv
 
 constexpr Feature queues{"a queue column", [](auto& r) { return r.table.has(Role::queue); }};
 constexpr Feature keys{"a partition key column", [](auto& r) { return r.table.keyed(); }};
-constexpr Feature shards{"a shard column", [](auto& r) { return r.table.sharded(); }};
 constexpr Feature null_queue{"null_queue", [](auto& r) { return !r.table.null_queue().empty(); }};
 constexpr Feature row_json{"row_json", [](auto& r) { return r.table.row_json(); }};
-constexpr Feature running{"a running status", [](auto& r) { return r.table.writes_running(); }};
 constexpr Feature done_state{"a done state", [](auto& r) { return r.table.keeps_done_jobs(); }};
 constexpr Feature dead_state{"a dead state", [](auto& r) { return r.table.has_dead_state(); }};
 
@@ -66,9 +64,6 @@ constexpr Feature leased_tx{
 
 constexpr Feature attempts{"max_attempts", [](auto& r) { return r.table.attempt_limits().any(); }};
 constexpr Feature moves_dead{"dead_letter", [](auto& r) { return !r.options.dead_letter.empty(); }};
-constexpr Feature dead_table{"a dead-letter table", [](auto& r) {
-                                 return moves_dead.is_used_by(r) && !queues.is_used_by(r);
-                             }};
 constexpr Feature jobs_can_die{"a dead state or a dead letter destination", [](auto& r) {
                                    return dead_state.is_used_by(r) || moves_dead.is_used_by(r);
                                }};
@@ -85,11 +80,6 @@ constexpr Feature custom_claim{"a custom claim query", customizes<&CustomSql::cl
 constexpr Feature custom_fetch{"a custom fetch query", customizes<&CustomSql::fetch>};
 constexpr Feature custom_lock{"a custom lock statement", customizes<&CustomSql::lock>};
 constexpr Feature custom_renew{"a custom renew statement", customizes<&CustomSql::renew>};
-constexpr Feature custom_sql{
-    "custom SQL other than where",
-    customizes<
-        &CustomSql::claim, &CustomSql::fetch, &CustomSql::ack, &CustomSql::drop, &CustomSql::retry,
-        &CustomSql::retry_after, &CustomSql::dead_letter, &CustomSql::renew>};
 
 constexpr std::string_view use_leases = "use the lease strategy";
 constexpr std::string_view use_filter = "use where and order_by instead";
@@ -113,7 +103,6 @@ constexpr auto all_rules = std::to_array<Rule>({
     {keep_dead, needs, dead_state, "", "describe a failed_at column or a dead status"},
     {custom_lock, needs, advisory, "", "give the table a lock_key"},
     {custom_renew, needs, lease, "", "describe a locked_until column"},
-    {shards, needs, postgres, "", "leave it out of the description"},
 
     {fair, excludes, fifo, "turns would change the queue's order", "use order by key"},
     {weights, excludes, by_key, "an ordered key runs one job at a time", "remove the weights"},
@@ -144,21 +133,16 @@ constexpr auto all_rules = std::to_array<Rule>({
 
     {advisory, excludes, transaction_pooler, "advisory locks need a dedicated session",
      "connect directly to the server, use session pooling and add pool_mode=session to the connection URL, or use the row-lock or lease strategy"},
-    {advisory, excludes, no_advisory_locks, "", "use the row-lock or lease strategy"},
-    {ordering, excludes, no_advisory_locks, "its claims lock the FIFO group",
-     "use a concurrency limit of 1 per key"},
 
-    // These rules of Citus also apply on plain PostgreSQL, so that development and production agree.
-    {row_lock, excludes, shards, "Citus loses row locks when it moves a shard", use_leases},
-    {advisory, excludes, shards, "Citus takes the locks on connections of its own", use_leases},
-    {ordering, excludes, shards, "Citus cannot run the claims that lock a FIFO group",
-     "use a concurrency limit of 1 per key"},
-    {fair, excludes, shards, "the shards take turns instead of the keys", "use a limit per key"},
-    {isolation, excludes, shards, "Citus has no snapshot across nodes", "declare read_committed"},
-    {custom_sql, excludes, shards, "it cannot name a job's shard", "use an ordinary table"},
-    {dead_table, excludes, shards, "the move would span shards", "use the dead state"},
-    {running, excludes, shards, "the search for expired leases would span shards",
-     "leave the running value out; the lease shows that a job is running"},
+    {row_lock, excludes, distributed_schema, "Citus loses row locks when it moves a schema",
+     use_leases},
+    {advisory, excludes, distributed_schema, "Citus takes the locks on connections of its own",
+     use_leases},
+    {fifo, excludes, distributed_schema, "Citus cannot send its claims to another node",
+     "order by key, and give all jobs of the queue the same key"},
+    {ordered_table, excludes, data_node,
+     "each node draws ids from its own range, so jobs would not run in the order of their pushes",
+     "connect to the coordinator"},
 
     // With several writers, a feature is safe if any two operations that must exclude each other
     // change the same row, because certification then rejects one of them. A lock is not enough.

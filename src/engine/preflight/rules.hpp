@@ -25,7 +25,9 @@ namespace feature {
 inline constexpr Feature postgres{"PostgreSQL"};
 inline constexpr Feature server{"a database server"};
 inline constexpr Feature transaction_pooler{"a transaction-pooling proxy"};
-inline constexpr Feature no_advisory_locks{"a PostgresDialect without advisory locks"};
+inline constexpr Feature distributed_schema{"a distributed schema of Citus"};
+inline constexpr Feature data_node{"a connection to a data node of Citus"};
+inline constexpr Feature ordered_table{"a table with an order"};
 inline constexpr Feature several_writers{"a cluster with several writers"};
 inline constexpr Feature unique_follow{"the conflict policy follow"};
 } // namespace feature

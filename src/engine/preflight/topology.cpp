@@ -16,32 +16,16 @@ namespace rowq::detail::preflight {
 
 namespace {
 
-Findings check_citus_table(const CitusTable& table) {
-    const auto refusal = [](std::string message, std::string hint) {
-        return Findings{{ErrorCode::invalid_config, std::move(message), std::move(hint)}};
-    };
-    const std::string supported =
-        "use a table from \"rowq init --with distributed\" with leases and the role shard in its "
-        "description, or keep the table out of Citus with undistribute_table()";
-    if (table.column.empty())
-        return refusal(
-            "Citus reference, single-shard and managed local tables are not supported", supported);
-    if (!table.by_shard_column)
-        return refusal(
-            fmt::format(
-                "Citus distributes the table by \"{}\", which is not described as its shard "
-                "column, so claims and settlements cannot name their shard",
-                table.column),
-            supported);
-    if (!table.single_copy)
-        return refusal(
-            "Citus replicates the table's shards, so claims cannot lock rows",
-            "distribute it with citus.shard_replication_factor = 1, and give each node a standby");
-    if (!table.on_coordinator && !table.shares_control_tables)
-        return refusal(
-            "this server is a Citus data node that cannot see the control tables, so a worker would miss pauses and limits",
-            "on the coordinator, call citus_set_coordinator_host() and run \"rowq migrate\"");
-    return {};
+Findings check_citus_table(const CitusTable& table, Features features) {
+    if (!table.in_distributed_schema)
+        return {
+            {ErrorCode::invalid_config,
+             "Citus manages the table, but not as part of a distributed schema, so its jobs and its "
+             "control tables can lie on different nodes",
+             "take the table out of Citus with undistribute_table(); to spread your queues, keep each "
+             "job table in a schema of its own, and pass that to citus_schema_distribute()"}};
+    features.push_back(feature::distributed_schema);
+    return check_rules(features);
 }
 
 std::string_view single_writer_advice(db::WriteRouting routing) {
@@ -94,7 +78,7 @@ std::string_view cluster_name(db::ClusterKind kind) noexcept {
 
 Findings check_topology(const Topology& topology, const Features& features) {
     Findings findings = check_cluster_features(topology.cluster, features);
-    if (topology.citus) findings = check_citus_table(*topology.citus);
+    if (topology.citus) findings = check_citus_table(*topology.citus, features);
     if (!topology.foreign_tables.empty())
         findings.push_back(
             {ErrorCode::invalid_config,
@@ -107,18 +91,14 @@ Findings check_topology(const Topology& topology, const Features& features) {
 }
 
 std::optional<CitusTable> read_citus_table(db::Database& database, const TableSpec& table) {
-    if (database.kind() != db::Kind::postgres ||
-        query::fetch(database, sql::select_citus_extension(), {}).rows() == 0)
-        return std::nullopt;
-    const auto found = query::fetch(database, sql::select_citus_distribution(table), {});
+    if (database.kind() != db::Kind::postgres || !database.server().has_citus) return std::nullopt;
+    const auto found = query::fetch(database, sql::select_citus_table(table), {});
     if (found.rows() == 0) return std::nullopt;
-    const auto column = as_text(found.at(0, 0)).value_or("");
-    return CitusTable{
-        .column = column,
-        .by_shard_column = table.sharded() && column == table.column(Role::shard),
-        .single_copy = as_bool(found.at(0, 1)) == true,
-        .on_coordinator = as_bool(found.at(0, 2)) == true,
-        .shares_control_tables = as_bool(found.at(0, 3)) == true};
+    return CitusTable{as_bool(found.at(0, 0)) == true, as_bool(found.at(0, 1)) == true};
+}
+
+bool is_in_distributed_schema(db::Database& database, const TableSpec& table) {
+    return read_citus_table(database, table).value_or(CitusTable{}).in_distributed_schema;
 }
 
 Topology read_topology(

@@ -13,12 +13,10 @@
 
 namespace rowq::detail::preflight {
 
+// A table that Citus manages.
 struct CitusTable {
-    std::string column = {};            // the distribution column; empty if there is none
-    bool by_shard_column = false;       // that column is the described shard column
-    bool single_copy = false;           // each hash shard is on one node
+    bool in_distributed_schema = false; // the only layout that keeps it with its control tables
     bool on_coordinator = false;        // the connection leads to the coordinator
-    bool shares_control_tables = false; // with the data nodes
 };
 
 struct Topology {
@@ -28,9 +26,10 @@ struct Topology {
     std::optional<CitusTable> citus = {}; // set if Citus manages the job table
 };
 
-// Empty unless Citus manages the table. Throws database errors.
+// Empty unless Citus manages the table. Sends no query to a server without Citus. Throws database errors.
 [[nodiscard]] std::optional<CitusTable> read_citus_table(
     db::Database& database, const TableSpec& table);
+[[nodiscard]] bool is_in_distributed_schema(db::Database& database, const TableSpec& table);
 // `dead_letter_table` may be empty. Throws database errors.
 [[nodiscard]] Topology read_topology(
     db::Database& database, const TableSpec& table, std::string_view dead_letter_table);

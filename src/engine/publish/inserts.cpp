@@ -76,7 +76,6 @@ Inserts::Chunk Inserts::chunk(
         if (single_row == nullptr || per_job) {
             auto wanted = columns.shape();
             wanted.per_job = per_job;
-            wanted.shards = shards;
             if (!keyed.empty()) wanted.rank = keyed[next].rank ? sql::Rank::given : sql::Rank::last;
             if (wanted != shape) join();
             shape = std::move(wanted);

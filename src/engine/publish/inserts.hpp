@@ -63,7 +63,6 @@ struct Inserts {
     std::optional<sql::Statement> id_step = t.dialect.id_step();
     sql::Statement id_format = t.statement(""); // for query::decode_id()
     std::uint64_t step = 1;
-    std::vector<Shard> shards = {};           // see sql::InsertShape::shards
     const sql::Catalog* catalog = &t.catalog; // empty, except in unique pushes
     bool needs_ids = true;                    // if false, ids() omits those that it cannot learn
 };

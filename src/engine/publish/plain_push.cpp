@@ -10,8 +10,7 @@ PlainPush::PlainPush(
 
 void PlainPush::run(db::Transaction& transaction, Commit commit) {
     inserted_ = 0;
-    if (std::exchange(encoded_for_, inserts_.shards) != inserts_.shards || !has_first_chunk_)
-        chunk_ = inserts_.chunk(encoded_ = 0, count_);
+    if (!has_first_chunk_) chunk_ = inserts_.chunk(encoded_ = 0, count_);
     const auto write = [&](const claim::Effects& effects) {
         if (!effects.empty()) transaction.run(claim::effect_calls(effects));
     };

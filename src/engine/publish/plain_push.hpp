@@ -33,7 +33,6 @@ private:
     std::size_t encoded_ = 0, inserted_ = 0; // numbers of jobs
     Inserts::Chunk chunk_ = inserts_.chunk(encoded_, count_);
     bool has_first_chunk_ = true;
-    decltype(Inserts::shards) encoded_for_ = inserts_.shards;
 };
 
 } // namespace rowq::detail

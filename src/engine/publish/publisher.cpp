@@ -1,4 +1,5 @@
 // The publisher: inserts all jobs of one push in a single transaction.
+#include "engine/control/registry.hpp"
 #include "engine/notify/notifier.hpp"
 #include "engine/publish/plain_push.hpp"
 #include "engine/publish/push_checks.hpp"
@@ -9,7 +10,6 @@
 #include "storage/db/database.hpp"
 #include "storage/db/fork.hpp"
 #include "storage/db/handler_transaction.hpp"
-#include "storage/query/shard_map.hpp"
 
 #include <rowq/publisher.hpp>
 
@@ -60,8 +60,8 @@ struct PublisherCore::State {
     // Set once a push has shown that the server reports ids. Until then, ids are checked before the
     // commit.
     std::atomic<bool> returns_ids{false};
+    std::atomic<bool> is_order_checked{false};
     InsertCache inserts = {};
-    std::unique_ptr<query::ShardMap> shards = {}; // used only while a push holds the database
     db::OwningProcess process = {};
 };
 
@@ -150,9 +150,7 @@ private:
     void open_session();
     [[nodiscard]] PushEffects::Read schema_reader() const;
     void transact(const db::Database::Work& work, db::RunOptions limits);
-    [[nodiscard]] std::ptrdiff_t jobs_with_keys() const;
-    void choose_node();
-    [[nodiscard]] bool try_nodes(const db::Database::Work& work);
+    void check_order();
     [[nodiscard]] const UniqueTable& unique_table();
     void wake() const;
     void report_pushed(const std::string& queue, std::size_t count) const;
@@ -163,8 +161,6 @@ private:
     // HandlerTransaction is the only implementation of TxState.
     db::HandlerTransaction* const handler_ = static_cast<db::HandlerTransaction*>(to_.tx);
     Inserts inserts_;
-    bool is_remote_ =
-        false; // its jobs go to another Citus node than the one that it is connected to
     std::shared_ptr<PushEffects> effects_;
     std::map<std::string, std::size_t> queues_; // with the number of settings that name each
     std::shared_ptr<notify::Notifier>
@@ -173,6 +169,7 @@ private:
 };
 
 void PublisherCore::Push::open_session() {
+    check_order();
     session_ = db::open_user_session(*database_, to_);
     if (session_) notifier_ = state_.notifier.lock();
     if (!notifier_) return;
@@ -199,39 +196,11 @@ void PublisherCore::Push::transact(const db::Database::Work& work, db::RunOption
     }
 }
 
-// Counts settings, of which one may stand for all jobs.
-std::ptrdiff_t PublisherCore::Push::jobs_with_keys() const {
-    if (!state_.table.keyed()) return 0;
-    return std::ranges::count_if(inserts_.settings, [&](const Inserts::Settings& one) {
-        return one.options.partition_key ||
-               std::ranges::count(
-                   one.columns.shape().columns, state_.table.column(Role::partition_key)) > 0;
-    });
-}
-
-void PublisherCore::Push::choose_node() {
-    auto node = state_.shards->node_for_new_jobs();
-    inserts_.shards = std::move(node.shards);
-    is_remote_ = !node.is_local;
-}
-
-// Jobs without a key may go to any shard, so they avoid a node that fails and a shard that is locked.
-// Returns false if nothing was written.
-bool PublisherCore::Push::try_nodes(const db::Database::Work& work) {
-    if (session_ || handler_ != nullptr || jobs_with_keys() > 0) return false;
-    constexpr int max_tries = 5;
-    const db::RunOptions options{
-        .lock = std::chrono::milliseconds(250), .use = db::Use::application};
-    for (int i = 0; i < max_tries; ++i) try {
-            state_.shards->run(inserts_.shards.front(), options, [&](const auto& limits) {
-                return database_->transact(work, limits);
-            });
-            return true;
-        } catch (const Error& error) {
-            if (error.outcome_unknown() || (!error.connection_lost() && !error.retryable())) throw;
-            choose_node();
-        }
-    return false;
+// The check reads through the broker, which a push on the application's connection does not need.
+void PublisherCore::Push::check_order() {
+    if (state_.is_order_checked || to_.client != nullptr || to_.native) return;
+    control::check_order_on_citus(*database_, state_.table);
+    state_.is_order_checked = true;
 }
 
 void PublisherCore::Push::wake() const {
@@ -265,16 +234,15 @@ void PublisherCore::Push::report_pushed(const std::string& queue, std::size_t co
 }
 
 PushResults PublisherCore::Push::plain(std::size_t count, const IdSink& sink) try {
-    if (state_.shards && jobs_with_keys() < std::ssize(inserts_.settings)) choose_node();
     std::vector<Id> ids;
     const IdSink collect = [&](std::size_t, const Id& id) { ids.push_back(id); };
     PlainPush push(inserts_, count, effects_.get(), sink ? sink : collect);
     const auto work = [&](db::Transaction& transaction) {
         ids.clear();
         // Read the ids before the commit if that step can fail: a trigger may suppress some of the
-        // rows, and a sink may throw. If another node hangs, it must be known not to have committed.
+        // rows, and a sink may throw.
         const bool at_once =
-            !sink && !effects_ && !is_remote_ &&
+            !sink && !effects_ &&
             (inserts_.t.dialect.capabilities().insert_returning ? count == 1
                                                                 : state_.returns_ids.load());
         push.run(
@@ -283,7 +251,7 @@ PushResults PublisherCore::Push::plain(std::size_t count, const IdSink& sink) tr
         return db::Results();
     };
     open_session();
-    if (!state_.shards || !try_nodes(work)) transact(work, {.use = db::Use::application});
+    transact(work, {.use = db::Use::application});
     wake();
     for (const auto& [queue, jobs] : queues_)
         report_pushed(queue, queues_.size() == 1 ? count : jobs);
@@ -381,7 +349,6 @@ PublisherCore::PublisherCore(
     const TableSpec& table = state_->table;
     state_->effects = push_effects_of(broker)(table);
     state_->transition_effects = control::transition_effects_of(broker, table);
-    if (table.sharded()) state_->shards = std::make_unique<query::ShardMap>(*state_->open(), table);
     try {
         if (!queue.empty()) check_queue_name(table, queue);
         check_destination(table, row_mode);

@@ -22,10 +22,6 @@ void check_queue_name(const TableSpec& table, std::string_view queue) {
 }
 
 void check_destination(const TableSpec& table, bool row_mode) {
-    if (row_mode && table.sharded() && table.keyed())
-        reject_push(
-            "row mode cannot publish partition keys to a table with shards: describe a payload "
-            "column, and set the key in the push options");
     if (!row_mode && !table.has(Role::payload))
         reject_push("the table's description has no payload column to publish into");
     if (!row_mode && !table.find(Role::id)->generated && !table.id_format())

@@ -59,11 +59,7 @@ bool are_alike(const PublisherCore::Jobs& jobs) {
     return true;
 }
 
-void check_unique_push(const PushPlan& plan, std::size_t jobs, const TableSpec& table) {
-    require_of_push(
-        !table.sharded(),
-        "unique keys are not supported on a table with shards, because no index spans them: keep "
-        "unique jobs in a table that is not distributed");
+void check_unique_push(const PushPlan& plan, std::size_t jobs) {
     require_of_push(
         plan.unique_keys.size() == jobs && plan.options.size() == 1,
         "unique jobs that are pushed together must each have a key, and the same type and other "
@@ -130,7 +126,7 @@ PushPlan plan_push(
     }
     if (std::ranges::count(plan.options, plan.options.front()) == std::ssize(plan.options))
         plan.options.resize(1);
-    check_unique_push(plan, jobs.count, table);
+    check_unique_push(plan, jobs.count);
     return plan;
 }
 

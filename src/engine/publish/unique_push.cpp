@@ -56,6 +56,9 @@ private:
     [[nodiscard]] bool writes_after_insert() const {
         return has_window_ || transaction_.effects != nullptr || !effects_on_existing_.empty();
     }
+    [[nodiscard]] bool has_citus() const {
+        return database_.kind() == db::Kind::postgres && database_.server().has_citus;
+    }
     [[nodiscard]] bool lost_race(const Error& error) {
         return !can_.on_conflict && error.cause() == ErrorCause::duplicate &&
                ++lost_races_ < max_duplicate_errors;
@@ -109,9 +112,10 @@ PushResults UniquePush::execute() {
 }
 
 // The common case in one round trip; on MySQL, a duplicate takes a second. In the caller's
-// REPEATABLE READ transaction, InnoDB would lock a gap of the index for sql::last_rank().
+// REPEATABLE READ transaction, InnoDB would lock a gap of the index for sql::last_rank(). Citus
+// refuses that subquery.
 std::optional<PushResult> UniquePush::try_single_insert() {
-    if (keys_.size() > 1 || !keeps_ || writes_after_insert() ||
+    if (keys_.size() > 1 || !keeps_ || writes_after_insert() || has_citus() ||
         (!can_.on_conflict && transaction_.is_callers))
         return {};
     const ExistingJobs existing(database_, table_, transaction_, inserts_, policy_);

@@ -96,7 +96,6 @@ void add_event_effects(
 }
 
 control::TransitionEffects transition_effects(std::shared_ptr<Store> store) {
-    if (store->described().sharded()) return {};
     return [store = std::move(store)](
                lifecycle::Event event, std::span<const StoredJob> jobs,
                const control::InspectSchema& inspect) {

@@ -2,6 +2,7 @@
 
 #include "foundation/platform/threads.hpp"
 #include "storage/db/conflict_retry.hpp"
+#include "storage/sql/postgres/citus.hpp"
 #include "storage/sql/workflow/jobs.hpp"
 
 #include <fmt/format.h>
@@ -32,6 +33,9 @@ bool store_and_commit(Run& run, db::PooledTransaction& open, Record& step) {
     const auto& sql = store.statements();
     auto last = run.recorder.statements_to_store(step);
     const auto insert = last.size() - 1;
+    if (sql.control().kind() == db::Kind::postgres && store.database()->server().has_citus)
+        last.push_back(store.bound(
+            sql::require_two_phase_commit(sql.control().qualified(sql::promises_table))));
     const bool has_snapshot = !sql.table().dialect.capabilities().single_writer &&
                               store.described().isolation() > Isolation::read_committed;
     if (!has_snapshot) last.push_back(store.bound(sql::select_jobs(sql, {&run.id, 1})));

@@ -74,11 +74,6 @@ const WorkflowSql& Store::statements(const Read& read_with) {
         return read_with ? read_with(text) : read(text);
     };
     constexpr std::string_view features = "results, dependencies, steps and deadlines";
-    if (described_.sharded())
-        reject(fmt::format(
-            "{} are not supported on a table with shards: keep such jobs in a table that is not "
-            "distributed",
-            features));
     sql::ControlSql control(database()->kind(), described_.name());
     if (control::locate(control, described_.name(), sql::wakeups_table, fetch) !=
         control::TableAccess::readable)

@@ -258,11 +258,10 @@ namespace rowq {
 
 std::string_view to_string(Role role) noexcept {
     static constexpr std::array names{
-        "id",           "queue",        "priority",      "due_at",      "attempt",
-        "locked_until", "processed_at", "partition_key", "headers",     "payload",
-        "status",       "locked_by",    "failed_at",     "last_error",  "errors",
-        "created_at",   "shard",        "unique_key",    "unique_slot", "kind",
-        "started_at",   "order_by",     "header_column", "data"};
+        "id",           "queue",         "priority", "due_at",        "attempt",    "locked_until",
+        "processed_at", "partition_key", "headers",  "payload",       "status",     "locked_by",
+        "failed_at",    "last_error",    "errors",   "created_at",    "unique_key", "unique_slot",
+        "kind",         "started_at",    "order_by", "header_column", "data"};
     return names.at(static_cast<std::size_t>(role));
 }
 

@@ -273,8 +273,10 @@ public:
         return strategy() == ClaimStrategy::lease && has(Role::attempt) && !fifo();
     }
 
-    // True if the jobs are spread over shards; see table/shards.hpp.
-    [[nodiscard]] bool sharded() const noexcept { return has(Role::shard); }
+    // True if the table is in a distributed schema of Citus, whose node may not be the server that rowq
+    // is connected to.
+    [[nodiscard]] bool is_distributed() const noexcept { return is_distributed_; }
+    void make_distributed() noexcept { is_distributed_ = true; }
 
     // True if the table has a partition key.
     [[nodiscard]] bool keyed() const noexcept { return has(Role::partition_key); }
@@ -416,6 +418,7 @@ private:
     bool ordered_by_key_ = false;
     bool fair_ = false;
     bool guards_leases_ = false;
+    bool is_distributed_ = false;
     KeyAccess key_access_ = KeyAccess::none;
 };
 

@@ -95,7 +95,7 @@ void request_and_wait(
 
 // Whether a job that has ended was cancelled, as far as the table's columns can tell.
 bool was_cancelled(const JobTables& tables, const sql::JobView& view, const Id& id) {
-    const auto jobs = read_job_infos(tables, tables.narrowed_to(id, view), {.ids = {id}}, 0);
+    const auto jobs = read_job_infos(tables, view, {.ids = {id}}, 0);
     if (jobs.empty()) return false;
     const JobInfo& job = jobs.begin()->second;
     if (!view.t.table.records_failures()) return job.state == JobState::dead;

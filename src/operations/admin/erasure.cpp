@@ -38,17 +38,15 @@ public:
         : store_(target.connection, clock_at(target), {}, target.table),
           history_(control),
           windows_(control),
-          workflows_(target.table.sharded() ? nullptr : &store_.statements()) {}
+          workflows_(store_.statements()) {}
 
     // Has no entry for a job without traces.
     [[nodiscard]] std::map<Id, claim::Effects> plan(
         std::span<const JobToErase> jobs, const Run& run) const {
         std::map<Id, claim::Effects> all;
         std::map<std::string, std::vector<sql::Promise>> signals;
-        if (workflows_ != nullptr) {
-            for (const auto& one : promises(sql::select_all_signals(*workflows_), run))
-                signals[sql::owner::job_of(one.owner)].push_back(one);
-        }
+        for (const auto& one : promises(sql::select_all_signals(workflows_), run))
+            signals[sql::owner::job_of(one.owner)].push_back(one);
         for (auto job : jobs) {
             auto& changes = all[job.id];
             const auto key = rowq::to_string(job.id);
@@ -60,7 +58,7 @@ public:
                     newest_record(sql::records_of_job(job.id), run).value_or(*last);
                 job.is_newest &= history::may_be_same_job(last_of_id.incarnation, job.incarnation);
             }
-            if (workflows_ != nullptr) add_workflow(job, signals[key], run, changes);
+            add_workflow(job, signals[key], run, changes);
             if (job.is_newest) add_windows(run(db::make_call(windows_.of_job, {key})), changes);
         }
         std::erase_if(all, [](const auto& one) { return one.second.empty(); });
@@ -90,7 +88,7 @@ private:
     void add_workflow(
         const JobToErase& job, std::vector<sql::Promise> signals, const Run& run,
         claim::Effects& changes) const {
-        const auto& w = *workflows_;
+        const auto& w = workflows_;
         const auto key = rowq::to_string(job.id);
         const auto owned_by = [&](std::string_view prefix, bool with_values) {
             return promises(
@@ -122,7 +120,7 @@ private:
         result.value.reset();
         if (result.state == ResultState::done)
             result.value_error = "an operator has erased its result";
-        changes.push_back(workflow::Store::insert(workflows_->resolve_promises, result));
+        changes.push_back(workflow::Store::insert(workflows_.resolve_promises, result));
     }
 
     void add_windows(const db::Result& windows, claim::Effects& changes) const {
@@ -134,7 +132,7 @@ private:
     workflow::Store store_;
     const sql::HistorySql history_;
     const sql::UniqueWindowSql windows_;
-    const sql::WorkflowSql* workflows_; // null if the table cannot have any
+    const sql::WorkflowSql& workflows_;
 };
 
 class Erasure {

@@ -54,7 +54,6 @@ sql::InitOptions check_created(db::Database& database, const sql::InitOptions& o
                 "{} already exists with a payload column of text: choose another table name, or "
                 "convert the column as docs/guides/payloads.md shows",
                 options.table));
-    if (options.sharded && !existing.sharded) difference = "it is not a distributed table";
     if (options.strategy != ClaimStrategy::lease && has("locked_until"))
         difference = "it has a locked_until column, which selects the lease strategy";
     for (const auto& part : table.lock_key()) {
@@ -170,10 +169,6 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
     require(
         options.claim != ClaimStrategy::advisory || !orders_by_key(order),
         "the advisory strategy keeps no order: choose leases or row locks");
-    require(
-        !options.distributed || (options.claim == ClaimStrategy::lease &&
-                                 !detail::has_groups(order) && !options.trigger),
-        "a distributed table needs the lease strategy, and can have no FIFO groups or trigger");
     return {
         .table = options.name,
         .strategy = options.claim,
@@ -182,9 +177,7 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
         .done_jobs = options.done_jobs,
         .binary_payload = options.binary_payload,
         .order = options.order,
-        .key_index = options.key_index,
-        .sharded = options.distributed,
-        .distributed = options.distributed};
+        .key_index = options.key_index};
 }
 
 Table<void> table_of(const detail::sql::InitOptions& options) {
@@ -230,9 +223,6 @@ detail::sql::InitOptions set_up_table(Broker& broker, const StandardTableOptions
     const auto wanted = to_init_options(options);
     static_cast<void>(detail::sql::init_description(wanted)); // validates before connecting
     const auto database = detail::database_of(broker).lock();
-    if (options.distributed && database->kind() != detail::db::Kind::postgres)
-        throw Error(ErrorCode::invalid_config, "a distributed table needs PostgreSQL with Citus")
-            .at(options.name, "");
     if (!options.allow_replication)
         refuse_published_tables(control_schema(broker, options.name, lock_timeout), true);
     // Even DDL that changes nothing needs privileges, and on PostgreSQL it blocks writers.

@@ -4,7 +4,6 @@
 #include "engine/preflight/topology.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/query/bind.hpp"
-#include "storage/query/shard_map.hpp"
 
 #include <fmt/format.h>
 
@@ -153,15 +152,6 @@ std::optional<JobFilter> JobTables::checked(JobFilter filter) const {
     if (ids.empty()) return std::nullopt;
     filter.ids = std::vector(ids.begin(), ids.end());
     return filter;
-}
-
-sql::JobView JobTables::narrowed_to(const Id& job, sql::JobView view) const {
-    if (!view.t.table.sharded()) return view;
-    auto& database = target_.database;
-    query::ShardMap shards(database, view.t.table);
-    if (const auto shard = shards.shard_of(job, database.lock_limits(default_lock_timeout)))
-        view.t.in_shard = view.t.equals(Role::shard, std::to_string(*shard));
-    return view;
 }
 
 db::Result JobTables::read(const sql::Statement& statement) const {

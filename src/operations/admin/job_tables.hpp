@@ -65,8 +65,6 @@ public:
     // Returns the filter with its ids canonical, sorted and distinct. Empty if its list of ids has none
     // that a job can have. Throws `invalid_config` if the table cannot be filtered like that.
     [[nodiscard]] std::optional<JobFilter> checked(JobFilter filter) const;
-    // Makes queries for this job read only its shard, so that they need no other Citus node.
-    [[nodiscard]] sql::JobView narrowed_to(const Id& job, sql::JobView view) const;
 
     // These run queries at the target's time, in one round trip.
     [[nodiscard]] db::Result read(const sql::Statement& statement) const;

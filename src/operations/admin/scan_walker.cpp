@@ -98,13 +98,7 @@ std::vector<Value> walked_key_of(const db::Result& rows, std::size_t row, std::s
 std::vector<Value> read_scan_queues(
     const JobTables& tables, const sql::JobView& view, const sql::JobScan& scan, const Value& after,
     std::int64_t limit) {
-    auto queues = tables.read(sql::select_scan_queues(view.t, scan, after, limit)).values;
-    while (view.t.table.sharded() && !queues.empty() && std::ssize(queues) < limit) {
-        auto next = tables.read(sql::select_scan_queues(view.t, scan, queues.back(), 1));
-        if (next.rows() == 0) break;
-        queues.push_back(std::move(next.at(0, 0)));
-    }
-    return queues;
+    return tables.read(sql::select_scan_queues(view.t, scan, after, limit)).values;
 }
 
 ScanCoverage cover_scan(

@@ -213,7 +213,6 @@ WorkflowReader::WorkflowReader(const JobTables& tables)
       store_(database_, clock_at(tables.target()), {}, tables.target().table) {}
 
 bool WorkflowReader::is_available() try {
-    if (tables_.target().table.sharded()) return false;
     for (const auto table : {sql::promises_table, sql::waits_table})
         static_cast<void>(store_.read(store_.statements().control().select_nothing_from(table)));
     return true;

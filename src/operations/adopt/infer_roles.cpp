@@ -5,7 +5,6 @@
 #include "storage/sql/push/unique_keys.hpp"
 #include "storage/sql/schema/column_types.hpp"
 #include "storage/sql/schema/table_survey.hpp"
-#include "storage/sql/shards.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -173,7 +172,6 @@ private:
              {"queue", "kind", "priority", "attempt", "headers", "payload", "created_at",
               "locked_until", "processed_at", "failed_at", "errors", "partition_key"})
             own(role, role);
-        if (sql::is_shard_column(survey_.catalog().find("bucket"))) own("shard", "bucket");
     }
 
     void settle_status() {

@@ -5,7 +5,6 @@
 #include "storage/query/bind.hpp"
 #include "storage/sql/schema/column_types.hpp"
 #include "storage/sql/schema/table_survey.hpp"
-#include "storage/sql/shards.hpp"
 
 #include <rowq/clock.hpp>
 #include <rowq/table.hpp>
@@ -27,11 +26,9 @@ bool is_primary_key(const sql::Catalog& catalog, const sql::CatalogColumn& colum
     });
 }
 
-// Only the standard table has shards, and its ids come from one sequence.
 const sql::CatalogColumn* find_id_column(const sql::Catalog& catalog) {
-    const bool has_shards = sql::is_shard_column(catalog.find("bucket"));
     const auto rank = [&](const sql::CatalogColumn& column) {
-        const bool unique = catalog.is_unique({column.name, has_shards ? "bucket" : column.name});
+        const bool unique = catalog.is_unique({column.name});
         if (!unique && !catalog.ids_may_repeat) return 0;
         if (sql::lower(column.name) == "id") return 4;
         if (unique && is_primary_key(catalog, column)) return 3;

@@ -88,8 +88,8 @@ void read_columns(Description& table, Entry& entry) {
     for (const Role role :
          {Role::id, Role::queue, Role::priority, Role::due_at, Role::attempt, Role::locked_until,
           Role::processed_at, Role::partition_key, Role::headers, Role::payload, Role::locked_by,
-          Role::failed_at, Role::last_error, Role::errors, Role::created_at, Role::shard,
-          Role::unique_key, Role::kind, Role::started_at}) {
+          Role::failed_at, Role::last_error, Role::errors, Role::created_at, Role::unique_key,
+          Role::kind, Role::started_at}) {
         entry.column(rowq::to_string(role), [&](const auto& name, Entry& options) {
             read_role(table, role, name, options);
         });

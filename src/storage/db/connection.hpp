@@ -41,7 +41,6 @@ struct RunOptions {
     // The transaction's isolation level. Empty: READ COMMITTED, or SQLite's only level.
     std::optional<Isolation> isolation = {};
     bool retries_timeouts = true; // once, on a new connection, like any other loss of a connection
-    bool stays_local = false;     // on Citus: it needs no other node, so no settings are sent along
     // The work is done again if a crash or failover undoes it, so on PostgreSQL its commit waits neither for the
     // disk nor for a standby. On SQLite it does not wait for the disk.
     bool may_be_lost = false;
@@ -179,7 +178,7 @@ public:
     // Runs a handler's statement, the last of `calls`, with server-side parameters. Earlier calls
     // come from planner_reset(). Session settings that the handler changes, here or through
     // native(), affect only its own statements: run() switches to rowq's settings, and
-    // reset_session() discards the handler's. With a PostgresDialect, settings are not isolated.
+    // reset_session() discards the handler's.
     virtual Result run_user(std::span<const Call> calls) { return std::move(run(calls).back()); }
 
     // Discards what is left of a handler's session state. Closes the connection if that fails.

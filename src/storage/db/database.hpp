@@ -9,8 +9,6 @@
 #include "storage/db/server_time.hpp"
 #include "storage/db/user_session.hpp"
 
-#include <rowq/dialect.hpp>
-
 #include <atomic>
 #include <chrono>
 #include <cstddef>
@@ -136,7 +134,6 @@ struct Options {
     std::chrono::milliseconds connect_timeout{10'000};
     std::chrono::milliseconds statement_timeout{30'000};
     std::chrono::milliseconds acquire_timeout{30'000};
-    std::shared_ptr<const PostgresDialect> dialect = {}; // null: standard PostgreSQL
     ConnectHooks hooks = {};
 };
 
@@ -145,10 +142,9 @@ struct Server {
     Kind kind = Kind::postgres;
     int major = 0; // 15 in 15.13; 3 in SQLite 3.40.1
     int minor = 0;
-    std::string version;           // as reported by the server
-    bool shares_sessions = false;  // behind a transaction-pooling proxy
-    bool takes_named_locks = true; // false: advisory lock functions do not really lock
-    bool notifies = true;
+    std::string version;          // as reported by the server
+    bool shares_sessions = false; // behind a transaction-pooling proxy
+    bool has_citus = false;
     // How the connection is protected. A `local` one does not leave the host.
     enum class Transport : std::uint8_t { local, verified_tls, unverified_tls, plaintext };
     Transport transport = Transport::local;

@@ -18,9 +18,9 @@ struct PostgresParameterTypes {
     std::map<std::string, std::vector<unsigned>> by_statement;
 };
 
-// These implement Database::wrap_connection(). `dialect` is a custom dialect, or null.
+// These implement Database::wrap_connection().
 [[nodiscard]] std::unique_ptr<UserSession> wrap_postgres_connection(
-    void* handle, const PostgresDialect* dialect, PostgresParameterTypes& types);
+    void* handle, PostgresParameterTypes& types);
 [[nodiscard]] std::unique_ptr<UserSession> wrap_mysql_connection(void* handle);
 [[nodiscard]] std::unique_ptr<UserSession> wrap_sqlite_connection(void* handle);
 

@@ -38,10 +38,6 @@ void keep_openssl_during_exit() noexcept {
 
 static std::unique_ptr<Database> open_with_driver(std::string_view url, const Options& options) {
     keep_openssl_during_exit();
-    if (options.dialect && scheme_of(url) != Scheme::postgres)
-        throw Error(
-            ErrorCode::invalid_config,
-            "a PostgresDialect requires a postgresql:// URL; remove it for this database");
     if (options.hooks.password && scheme_of(url) == Scheme::sqlite)
         throw Error(
             ErrorCode::invalid_config,

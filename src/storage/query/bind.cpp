@@ -74,7 +74,6 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::cursor_order: return cursor(inputs).order;
     case sql::Parameter::cursor_id: return to_value(cursor(inputs).id);
     case sql::Parameter::key: return inputs.key;
-    case sql::Parameter::shard: return std::int64_t{inputs.shard};
     case sql::Parameter::partition_keys: return list_or_null(inputs.partition_keys);
     case sql::Parameter::held_fifo_groups: return list_or_null(inputs.held_fifo_groups);
     case sql::Parameter::excluded_ids: return inputs.excluded ? inputs.excluded->all : Value{};
@@ -147,9 +146,6 @@ void read_output(
     case sql::Output::partition_key: row.content.partition_key = as_text(value); break;
     case sql::Output::unique_key: row.content.unique_key = as_text(value); break;
     case sql::Output::job_priority: row.content.priority = as_integer(value); break;
-    case sql::Output::shard:
-        row.content.shard = static_cast<Shard>(as_integer(value).value_or(0));
-        break;
     case sql::Output::awaited: row.awaited = as_text(value).value_or(""); break;
     case sql::Output::seen: row.seen = as_integer(value).value_or(0); break;
     case sql::Output::priority: row.priority = std::move(value); break;

@@ -3,7 +3,6 @@
 
 #include "model/lifecycle/encoding.hpp"
 #include "model/table/description.hpp"
-#include "model/table/shards.hpp"
 #include "storage/db/database.hpp"
 #include "storage/sql/claims/plan.hpp"
 #include "storage/sql/statement.hpp"
@@ -87,7 +86,6 @@ struct Inputs {
     const NewRow* row = nullptr;      // inserts only
     const Position* cursor = nullptr; // the cursor, for statements that resume after a row
     Value key = {};
-    Shard shard = 0;
     std::string incarnation = {};
     Timestamp claimed_at{};
 };

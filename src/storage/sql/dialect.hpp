@@ -29,10 +29,8 @@ struct InitOptions {
     bool binary_payload = false;          // the payload column takes any bytes
     std::vector<Role> omitted_roles = {}; // see with_existing_columns()
     std::optional<Ordering> order = {};
-    bool key_index = false;   // add the index for claims of one partition key
-    bool sharded = false;     // PostgreSQL: add the shard column
-    bool distributed = false; // have Citus distribute the table by its shard column
-    bool exists = false;      // the name resolves to a table, so the DDL omits it and its indexes
+    bool key_index = false; // add the index for claims of one partition key
+    bool exists = false;    // the name resolves to a table, so the DDL omits it and its indexes
     bool has_required_key = false; // that table's partition key is NOT NULL
 
     [[nodiscard]] Ordering ordering() const noexcept { return order.value_or(Ordering::none); }
@@ -220,6 +218,11 @@ public:
     // Notifies a channel's listeners that a queue has new jobs. Empty if the database has no
     // notifications.
     [[nodiscard]] virtual std::optional<Statement> notify() const { return {}; }
+    // Selects the channel that notify() uses for the table's qualified name, whether or not `table` is that.
+    [[nodiscard]] virtual std::optional<Statement> select_channel(
+        std::string_view /*table*/) const {
+        return {};
+    }
     [[nodiscard]] virtual std::optional<Statement> listen(std::string_view /*channel*/) const {
         return {};
     }

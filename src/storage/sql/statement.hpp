@@ -42,7 +42,6 @@ enum class Parameter : std::uint8_t {
     key,                // the partition key that a statement reads, or after which it starts
     partition_keys,     // list of the partition keys that a statement must skip; NULL: none
     held_fifo_groups,   // list of the FIFO groups that a claim must skip; NULL: none
-    shard,              // integer: the shard that a statement reads or changes
     excluded_ids,       // list of the jobs that a claim must not take; NULL: none
     skipped_ids,        // list of the jobs that count as absent from the queue; NULL: none
     // The three cursor_* values form a cursor: the sort key of the row after which a scan resumes.
@@ -79,7 +78,6 @@ enum class Output : std::uint8_t {
     partition_key, // text
     unique_key,
     job_priority, // for the history, also if claims do not sort by it
-    shard,
     // Comma-separated text: this subscription's advisory locks that other due jobs are waiting for.
     awaited,
     priority,      // with order and id, the cursor for a later claim

@@ -194,7 +194,6 @@ ResultColumns TableSql::job_columns(bool counted, bool with_token) const {
     if (const auto* priority = find(Role::priority); priority != nullptr && is_integer(*priority))
         columns.push_back(
             {column(Role::priority) + " + 0", Output::job_priority}); // the sort key has its name
-    if (table.sharded()) columns.push_back({column(Role::shard), Output::shard});
     if (const auto& json = table.json_columns()) {
         for (const auto& each : json->headers)
             columns.push_back({readable(each.name), Output::json_column});

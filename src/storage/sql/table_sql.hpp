@@ -21,7 +21,6 @@ struct TableSql {
     std::string name = dialect.quote_table(table.name());
     std::string id = dialect.quote(table.column(Role::id));
     Sql unique_id = {}; // a condition that raises an error if Parameter::id is ambiguous, or empty
-    Sql in_shard = {};  // a condition that selects Parameter::shard, or empty; see for_one_shard()
 
     [[nodiscard]] bool has(Role role) const noexcept { return table.has(role); }
     [[nodiscard]] bool uses(ClaimStrategy strategy) const { return table.strategy() == strategy; }

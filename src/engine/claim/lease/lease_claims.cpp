@@ -74,7 +74,7 @@ private:
 
     // Leaves out the subscription's own leases and the blocked groups.
     [[nodiscard]] Filter narrowed(Filter filter) {
-        filter.oldest_lease = leases_->oldest_expiry(filter.shard);
+        filter.oldest_lease = leases_->oldest_expiry();
         if (fifo_group_cursor_)
             std::ranges::copy_if(
                 blocked_fifo_groups_.ids(), std::back_inserter(filter.excluded_fifo_groups),
@@ -145,7 +145,7 @@ LeaseClaims::Rows LeaseClaims::lease(const Filter& filter, const Step& step) {
             queue_.claim_plan<Plan>(filter.key).method);
         return db::Results();
     };
-    queue_.transact(filter.shard, claim_limits, work);
+    queue_.transact(claim_limits, work);
     const auto* method = std::get_if<Plan::SelectUpdateRead>(&plan_.method);
     if (method != nullptr && !rows.empty()) load_contents(*method, rows);
     return rows;
@@ -449,8 +449,7 @@ std::optional<ClaimResult> LeaseClaims::claim_ordered_batch(const ClaimRequest& 
             ClaimCalls{query::bind(queue_.plan.sequences->lease.value(), inputs)});
     };
     try {
-        const auto leased =
-            queue_.gate->run([&] { return queue_.transact(filter.shard, claim_limits, work); });
+        const auto leased = queue_.gate->run([&] { return queue_.transact(claim_limits, work); });
         if (batch.rows.empty() || leased.front().affected == std::ssize(batch.rows))
             return batch.linked(to_jobs(std::move(batch.rows), false));
         release_unread(batch.rows);
@@ -580,8 +579,7 @@ ClaimResult LeaseClaims::to_jobs(std::vector<ClaimedRow> rows, bool full) {
         if (!queue_.name.empty()) row.content.queue = queue_.name;
         auto held = std::make_unique<LeaseClaim>(std::move(row.content), queue_, *leases_);
         held->first_expiry = row.token.value();
-        held->lease =
-            leases_->add(held->content.id, held->first_expiry, held->signal, held->content.shard);
+        held->lease = leases_->add(held->content.id, held->first_expiry, held->signal);
         claimed.rows.push_back(std::move(held));
     }
     return claimed;
@@ -610,12 +608,12 @@ void LeaseClaims::release(ClaimedJob& held, bool unstarted) {
 
 bool LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
     const auto& retry = queue_.plan.settlement.retry.front(); // never the custom statement
-    const auto calls = unstarted ? release_calls(queue_, job, token)
-                                 : SettlementCalls{query::bind(
-                                       retry, {.id = job.id, .token = token, .shard = job.shard})};
+    const auto calls = unstarted
+                           ? release_calls(queue_, job, token)
+                           : SettlementCalls{query::bind(retry, {.id = job.id, .token = token})};
     // After a lock timeout, the job is redelivered when its lease expires.
     const db::RunOptions limits{.lock = std::chrono::seconds(1)};
-    return !changed_nothing(queue_.write(job.shard, limits, calls));
+    return !changed_nothing(queue_.write(limits, calls));
 }
 
 } // namespace

@@ -140,10 +140,10 @@ void LeaseSet::abandon() noexcept {
 }
 
 LeaseTable::Number LeaseSet::add(
-    const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal, Shard shard) {
+    const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal) {
     Lock lock(mutex_);
     const auto older = lease_table_.supersede(id);
-    const auto number = lease_table_.add(id, token, std::move(signal), shard);
+    const auto number = lease_table_.add(id, token, std::move(signal));
     schedule_tasks();
     lock.unlock();
     if (older) {
@@ -158,9 +158,9 @@ void LeaseSet::remove(LeaseTable::Number number) noexcept {
     lease_table_.remove(number);
 }
 
-Timestamp LeaseSet::oldest_expiry(Shard shard) {
+Timestamp LeaseSet::oldest_expiry() {
     const std::lock_guard lock(mutex_);
-    return lease_table_.oldest_expiry(shard);
+    return lease_table_.oldest_expiry();
 }
 
 bool LeaseSet::ended(LeaseTable::Number number, Timestamp now) {
@@ -275,12 +275,8 @@ void LeaseSet::renew() {
         guard_if_needed();
         return schedule_tasks();
     }
-    std::map<Shard, Round> parts; // a table without shards has only shard 0
-    for (auto& renewal : lease_table_.begin_round(now))
-        parts[renewal.shard].push_back(std::move(renewal));
     unanswered_since_ = std::min(unanswered_since_, now);
-    Report report;
-    for (const auto& [shard, part] : parts) renew_shard(lock, part, report);
+    const Report report = renew_round(lock, lease_table_.begin_round(now));
     if (report.answered) unanswered_since_ = Timestamp::max();
     lease_table_.end_round(queue_.clock.now() + renewal_pause(queue_));
     schedule_tasks();
@@ -290,8 +286,10 @@ void LeaseSet::renew() {
         call_back([this, report] { announce(report); });
 }
 
-// Each shard has its own transaction, so that a shard that fails ends no lease of another.
-void LeaseSet::renew_shard(Lock& lock, const Round& round, Report& report) {
+// Releases the lock while it waits for the database.
+LeaseSet::Report LeaseSet::renew_round(Lock& lock, const Round& round) {
+    Report report;
+    if (round.empty()) return report;
     Timestamp expiry;
     std::map<Id, Timestamp> tokens;
     std::optional<Error> error;
@@ -310,6 +308,7 @@ void LeaseSet::renew_shard(Lock& lock, const Round& round, Report& report) {
     else
         apply_results(round, tokens, report);
     round_ended_.notify_all();
+    return report;
 }
 
 // Follows each renewal, and repeats as long as any guard is held or needed.
@@ -342,7 +341,7 @@ Inputs LeaseSet::inputs_of(const Round& round) const {
     return inputs;
 }
 
-// Renews leases of one shard and returns the token of each row that is still ours. The timeout is a
+// Renews leases and returns the token of each row that is still ours. The timeout is a
 // quarter of the lease (at least 1 s), because other leases cannot be renewed meanwhile.
 std::map<Id, Timestamp> LeaseSet::send(
     const Round& round, Timestamp& expiry, std::chrono::milliseconds extra) const {
@@ -363,7 +362,7 @@ std::map<Id, Timestamp> LeaseSet::send(
     const auto timeouts =
         extra.count() > 0 ? db::RunOptions{.lock = renewal_lock_timeout, .use = db::Use::renewal}
                           : limits();
-    if (!round.empty()) queue_.transact(round.front().shard, timeouts, work);
+    if (!round.empty()) queue_.transact(timeouts, work);
     return tokens;
 }
 
@@ -380,7 +379,6 @@ db::Results LeaseSet::renew_returning(
     const auto& update = std::get<sql::LeasePlan::RenewReturning>(renewal_plan(queue_)).update;
     auto inputs = inputs_of(round);
     inputs.expiry = expiry;
-    inputs.shard = round.front().shard;
     auto results = transaction.finish(std::array{query::bind(update, inputs)});
     tokens = read_tokens(update, results.front());
     return results;
@@ -473,7 +471,7 @@ std::map<Id, Timestamp> LeaseSet::renew_with_custom_sql(
         }
         return results;
     };
-    if (!round.empty()) queue_.transact(round.front().shard, limits(), work);
+    if (!round.empty()) queue_.transact(limits(), work);
     return tokens;
 }
 
@@ -504,7 +502,7 @@ std::map<Id, Timestamp> LeaseSet::read_tokens(const sql::Statement& statement, d
 // session had locked it.
 void LeaseSet::apply_results(
     const Round& round, const std::map<Id, Timestamp>& tokens, Report& report) {
-    for (const auto& [number, id, token, shard] : round) {
+    for (const auto& [number, id, token] : round) {
         const auto found = tokens.find(id);
         if (found == tokens.end()) {
             if (auto holder = lease_table_.lost(number))

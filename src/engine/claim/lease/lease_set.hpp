@@ -62,11 +62,10 @@ public:
     LeaseSet(const LeaseSet&) = delete;
     LeaseSet& operator=(const LeaseSet&) = delete;
 
-    LeaseTable::Number add(
-        const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal, Shard shard = 0);
+    LeaseTable::Number add(const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal);
     void remove(LeaseTable::Number number) noexcept;
     [[nodiscard]] bool ended(LeaseTable::Number number, Timestamp now);
-    [[nodiscard]] Timestamp oldest_expiry(Shard shard); // see Filter::oldest_lease
+    [[nodiscard]] Timestamp oldest_expiry(); // see Filter::oldest_lease
 
     // Waits for any running renewal, suspends renewal of the lease and returns its tokens.
     [[nodiscard]] LeaseTable::Tokens begin_settling(LeaseTable::Number number);
@@ -74,7 +73,7 @@ public:
     // Resumes renewal of a lease whose settlement will be retried.
     void resume(LeaseTable::Number number);
 
-    // Renews leases of one shard whose jobs are being settled, for their length plus `extra`, on
+    // Renews leases whose jobs are being settled, for their length plus `extra`, on
     // the calling thread. Skips rows that are locked or no longer ours. Throws Error.
     void extend(std::span<const LeaseTable::Number> numbers, std::chrono::milliseconds extra);
 
@@ -90,7 +89,7 @@ private:
         std::size_t renewed = 0;
         std::vector<LeaseTable::Holder> lost;
         std::optional<Error> error;
-        bool answered = true; // for every shard
+        bool answered = true;
     };
     // A service that is due at a time of the queue's clock. The mutex guards `due`.
     struct Task {
@@ -123,7 +122,7 @@ private:
         const Round& round, db::Transaction& transaction, const Inputs& inputs) const;
     [[nodiscard]] static std::map<Id, Timestamp> read_tokens(
         const sql::Statement& statement, db::Result& result);
-    void renew_shard(Lock& lock, const Round& round, Report& report);
+    [[nodiscard]] Report renew_round(Lock& lock, const Round& round);
     void apply_results(const Round& round, const std::map<Id, Timestamp>& tokens, Report& report);
     void failed(const Round& round, const Error& error, Timestamp expiry, Report& report);
     void announce(const Report& report) const;

@@ -5,11 +5,10 @@
 
 namespace rowq::detail::claim {
 
-LeaseTable::Number LeaseTable::add(
-    Id id, Timestamp token, std::shared_ptr<Cancellation> signal, Shard shard) {
+LeaseTable::Number LeaseTable::add(Id id, Timestamp token, std::shared_ptr<Cancellation> signal) {
     newest_[id] = ++last_;
-    auto& lease = leases_.emplace(last_, Lease{std::move(id), token, {}, std::move(signal), shard})
-                      .first->second;
+    auto& lease =
+        leases_.emplace(last_, Lease{std::move(id), token, {}, std::move(signal)}).first->second;
     index_by_expiry(last_, lease);
     return last_;
 }
@@ -30,8 +29,7 @@ void LeaseTable::unindex(const Lease& lease) {
 }
 
 void LeaseTable::unindex_settling(const Lease& lease) {
-    if (--settling_expiries_[{lease.shard, lease.token}] == 0)
-        settling_expiries_.erase({lease.shard, lease.token});
+    if (--settling_expiries_[lease.token] == 0) settling_expiries_.erase(lease.token);
 }
 
 std::optional<LeaseTable::Holder> LeaseTable::supersede(const Id& id) {
@@ -183,23 +181,21 @@ bool LeaseTable::begin_settling(Number number) {
     auto& lease = found->second;
     if (lease.state == State::renewing) return false;
     if (lease.state != State::held) return true;
-    ++settling_expiries_[{lease.shard, lease.token}];
+    ++settling_expiries_[lease.token];
     unindex(lease);
     lease.state = State::settling;
     return true;
 }
 
-Timestamp LeaseTable::oldest_expiry(Shard shard) const noexcept {
-    const auto is_ignored = [&](Number number) {
+Timestamp LeaseTable::oldest_expiry() const noexcept {
+    const auto is_guarded = [&](Number number) {
         const auto blocked = blocked_.find(number);
-        return leases_.at(number).shard != shard ||
-               (blocked != blocked_.end() && blocked->second.guarded_until != Timestamp{});
+        return blocked != blocked_.end() && blocked->second.guarded_until != Timestamp{};
     };
-    const auto first = settling_expiries_.lower_bound({shard, Timestamp::min()});
-    const bool settles = first != settling_expiries_.end() && first->first.first == shard;
-    const auto settling = settles ? first->first.second : Timestamp::max();
+    const auto settling =
+        settling_expiries_.empty() ? Timestamp::max() : settling_expiries_.begin()->first;
     for (const auto& [expiry, numbers] : by_expiry_) {
-        if (!std::ranges::all_of(numbers, is_ignored)) return std::min(expiry, settling);
+        if (!std::ranges::all_of(numbers, is_guarded)) return std::min(expiry, settling);
     }
     return settling;
 }
@@ -220,7 +216,7 @@ void LeaseTable::extended(Number number, Timestamp token, bool certain) {
     if (certain) {
         if (token != lease.token) blocked_.erase(number);
         unindex_settling(lease);
-        ++settling_expiries_[{lease.shard, token}];
+        ++settling_expiries_[token];
         confirm(lease, token);
     } else if (std::ranges::find(lease.unconfirmed, token) == lease.unconfirmed.end()) {
         lease.unconfirmed.push_back(token);
@@ -234,9 +230,9 @@ void LeaseTable::add_renewals(Number number, std::vector<Renewal>& round) const 
     const auto newest = newest_.find(lease.id);
     if (lease.state != State::renewing && (newest == newest_.end() || newest->second != number))
         return;
-    round.push_back({number, lease.id, lease.token, lease.shard});
+    round.push_back({number, lease.id, lease.token});
     for (const Timestamp unconfirmed : lease.unconfirmed)
-        round.push_back({number, lease.id, unconfirmed, lease.shard});
+        round.push_back({number, lease.id, unconfirmed});
 }
 
 LeaseTable::Tokens LeaseTable::tokens(Number number) const {

@@ -3,7 +3,6 @@
 
 #include "engine/claim/cancellation.hpp"
 #include "foundation/base/small_vector.hpp"
-#include "model/table/shards.hpp"
 
 #include <rowq/value.hpp>
 
@@ -35,7 +34,6 @@ public:
         Number number = 0;
         Id id;
         Timestamp token;
-        Shard shard = 0;
     };
 
     // A job that must be notified that its lease has expired or is lost.
@@ -52,7 +50,7 @@ public:
         std::pmr::memory_resource* entries = std::pmr::get_default_resource())
         : length_(length), leases_(entries), newest_(entries), settling_expiries_(entries) {}
 
-    Number add(Id id, Timestamp token, std::shared_ptr<Cancellation> signal, Shard shard = 0);
+    Number add(Id id, Timestamp token, std::shared_ptr<Cancellation> signal);
 
     // Call when a row is claimed again. Marks its previous lease as lost and returns the job to
     // notify. Empty if there is no such lease, or if its running settlement will detect the loss.
@@ -111,9 +109,9 @@ public:
     // The tokens that the lease's row may hold, starting with the last confirmed one.
     [[nodiscard]] Tokens tokens(Number number) const;
 
-    // The earliest expiry of a held, renewing or settling lease in the shard, or else max(). Guarded
+    // The earliest expiry of a held, renewing or settling lease, or else max(). Guarded
     // leases do not count, because claims leave their jobs alone anyway.
-    [[nodiscard]] Timestamp oldest_expiry(Shard shard = 0) const noexcept;
+    [[nodiscard]] Timestamp oldest_expiry() const noexcept;
 
     [[nodiscard]] std::size_t size() const noexcept { return leases_.size(); }
 
@@ -124,7 +122,6 @@ private:
         Timestamp token;
         std::vector<Timestamp> unconfirmed; // tokens of later renewals with an unknown outcome
         std::shared_ptr<Cancellation> signal;
-        Shard shard = 0;
         std::size_t expiry_index = 0; // index in by_expiry_[token]
         State state = State::held;
     };
@@ -146,7 +143,7 @@ private:
     std::pmr::unordered_map<Id, Number> newest_;         // the latest lease of each row
     std::map<Timestamp, std::vector<Number>> by_expiry_; // held and renewing leases by expiry
     // The number of settling leases per token.
-    std::pmr::map<std::pair<Shard, Timestamp>, std::size_t> settling_expiries_;
+    std::pmr::map<Timestamp, std::size_t> settling_expiries_;
     std::map<Number, Blocked> blocked_;
     Timestamp reported_until_ = Timestamp::min();
     Timestamp not_before_ = Timestamp::min(); // earliest start of the next round

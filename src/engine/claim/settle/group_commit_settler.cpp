@@ -50,9 +50,8 @@ bool has_dependent_writes(const Settlement& settlement) {
 }
 
 Inputs listed_leases(
-    const Queue& queue, Shard shard, std::span<const Id> ids, std::span<const Timestamp> tokens) {
+    const Queue& queue, std::span<const Id> ids, std::span<const Timestamp> tokens) {
     auto inputs = queue.inputs();
-    inputs.shard = shard;
     inputs.limit = std::ssize(ids);
     inputs.ids = queue.dialect.list_of(ids);
     inputs.tokens = queue.dialect.list_of(ids, tokens, queue.table.time(Role::locked_until));
@@ -85,8 +84,7 @@ void SettlementBatch::add(
     if (!ack || by_list == nullptr) {
         if (on_miss_ == OnMiss::fail && by_list != nullptr)
             calls_.push_back(query::bind(
-                by_list->lock_or_fail,
-                listed_leases(queue, content.shard, {&content.id, 1}, {&token, 1})));
+                by_list->lock_or_fail, listed_leases(queue, {&content.id, 1}, {&token, 1})));
         auto calls = settlement_calls(queue, content, settlement, token);
         singles_.push_back({number, calls.size()});
         std::move(calls.begin(), calls.end(), std::back_inserter(calls_));
@@ -97,8 +95,7 @@ void SettlementBatch::add(
                std::ranges::equal(
                    acks.steps, by_list->ack, {}, &sql::Statement::query, &sql::Statement::query);
     });
-    if (found == acks_.end())
-        found = acks_.insert(acks_.end(), {&queue, by_list->ack, content.shard, {}, {}, {}});
+    if (found == acks_.end()) found = acks_.insert(acks_.end(), {&queue, by_list->ack, {}, {}, {}});
     found->numbers.push_back(number);
     found->ids.push_back(content.id);
     found->tokens.push_back(token);
@@ -106,7 +103,7 @@ void SettlementBatch::add(
 
 std::span<const db::Call> SettlementBatch::calls(std::vector<db::Call> more) {
     for (const auto& acks : acks_) {
-        const auto inputs = listed_leases(*acks.queue, acks.shard, acks.ids, acks.tokens);
+        const auto inputs = listed_leases(*acks.queue, acks.ids, acks.tokens);
         calls_.push_back(query::bind(
             on_miss_ == OnMiss::fail ? list_statements_of(*acks.queue)->ack_or_fail
                                      : acks.steps.front(),
@@ -285,27 +282,36 @@ Settler::Items Settler::take_due(Lane& lane, Lock&) {
     return due;
 }
 
-// Postpones outcomes whose table is known to be locked and tries the rest in one transaction. If
-// that fails, settles each subscription separately, so that none waits for locks on another's rows.
-// Outcomes that were blocked before run alone, so that they cannot fail a batch again. No
-// transaction spans two shards, because one of them may fail.
+// Postpones outcomes whose table is known to be locked, and settles the rest table by table. No
+// transaction spans two tables, because they can lie on different nodes, of which one may fail.
 void Settler::settle_due(std::span<Item> due, Round& round) {
     const auto closed = std::stable_partition(due.begin(), due.end(), [](const Item& item) {
         return item.source->abandoned_ || !item.source->queue_.gate->closed();
     });
     postpone({closed, due.end()}, round);
     due = {due.begin(), closed};
-    const auto kind = [](const Item& item) {
-        return std::tuple(item.alone, item.source, item.held->content.shard);
+    const auto table = [](const Item& item) {
+        return std::string_view(item.source->queue_.table.name());
     };
+    if (!std::ranges::is_sorted(due, {}, table)) std::ranges::stable_sort(due, {}, table);
+    while (!due.empty()) {
+        const auto end = std::ranges::upper_bound(due, table(due[0]), {}, table);
+        settle_table({due.begin(), end}, round);
+        due = {end, due.end()};
+    }
+}
+
+// Tries the outcomes of one table in one transaction. If that fails, settles each subscription
+// separately, so that none waits for locks on another's rows. Outcomes that were blocked before run
+// alone, so that they cannot fail a batch again.
+void Settler::settle_table(std::span<Item> due, Round& round) {
+    const auto kind = [](const Item& item) { return std::pair(item.alone, item.source); };
     if (!std::ranges::is_sorted(due, {}, kind)) std::ranges::stable_sort(due, {}, kind);
     const auto batchable = static_cast<std::size_t>(
         std::count_if(due.begin(), due.end(), [](const Item& item) { return !item.alone; }));
     const bool several = batchable > 0 && due[0].source != due[batchable - 1].source;
     const bool can_share = std::ranges::all_of(due.first(batchable), [&](const Item& item) {
-        const auto& queue = item.source->queue_;
-        return !queue.shards->can_fail_in_part() &&
-               queue.table.isolation() == due[0].source->queue_.table.isolation();
+        return item.source->queue_.table.isolation() == due[0].source->queue_.table.isolation();
     });
     if (several && can_share && !commit(due.first(batchable), round)) due = due.subspan(batchable);
     while (!due.empty()) {
@@ -404,16 +410,14 @@ std::optional<std::vector<bool>> Settler::commit_with_records(
     history::Writes records;
     for (const auto& item : items) {
         const auto& queue = item.source->queue_;
-        if (item.alone || !item.settlement.effects.empty() ||
-            list_statements_of(queue) == nullptr || queue.table.sharded())
+        if (item.alone || !item.settlement.effects.empty() || list_statements_of(queue) == nullptr)
             return std::nullopt;
         records.add(item.settlement.record);
     }
     if (records.empty()) return std::nullopt;
     fill(batch, items, SettlementBatch::OnMiss::fail);
     try {
-        return batch.changed(
-            items[0].source->queue_.write(0, limits, batch.calls(records.calls())));
+        return batch.changed(items[0].source->queue_.write(limits, batch.calls(records.calls())));
     } catch (const Error& error) {
         if (error.cause() == ErrorCause::timeout)
             records.failed(error); // the retry goes without them
@@ -443,8 +447,7 @@ std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementB
             }
             return changed;
         });
-    return batch.changed(
-        items[0].source->queue_.write(items[0].held->content.shard, limits, calls));
+    return batch.changed(items[0].source->queue_.write(limits, calls));
 }
 
 // Tries each possible lease token. Returns true if one matched and the row was settled.
@@ -460,7 +463,7 @@ bool Settler::commit_alone(const Item& item, SettlementBatch& batch) {
         const auto calls =
             is_custom ? SettlementCalls() : settlement_calls(queue, job, item.settlement, token);
         if (!is_custom && !has_dependent_writes(item.settlement))
-            return !changed_nothing(queue.write(job.shard, limits, calls));
+            return !changed_nothing(queue.write(limits, calls));
         const auto change = [&](db::Transaction& transaction) {
             const auto run = query::run_in(transaction);
             return std::vector{
@@ -475,10 +478,8 @@ std::vector<bool> Settler::commit_with_effects(
     std::span<const Item> items, const db::RunOptions& limits,
     const std::function<std::vector<bool>(db::Transaction&)>& change) {
     const auto& queue = items[0].source->queue_;
-    const Shard shard = items[0].held->content.shard;
     std::vector<bool> changed;
     const auto work = [&](db::Transaction& transaction) {
-        queue.shards->require_two_phase_commit(query::run_in(transaction), shard);
         changed = change(transaction);
         EffectCalls effects;
         history::Writes records;
@@ -489,7 +490,7 @@ std::vector<bool> Settler::commit_with_effects(
         }
         return transaction.finish(std::move(effects).finish(), records.optional());
     };
-    queue.transact(shard, limits, work);
+    queue.transact(limits, work);
     return changed;
 }
 
@@ -515,8 +516,7 @@ void Settler::settle_alone(Item& item, Round& round) {
         return report_result(item, std::current_exception());
     }
     try {
-        auto found =
-            queue.read(item.held->content.shard, {}, find_row_calls(queue, item.held->content));
+        auto found = queue.database.read(find_row_calls(queue, item.held->content));
         report_result(item, resolve_unchanged(item, std::move(found)));
     } catch (const Error& error) {
         auto details = error.details();
@@ -595,7 +595,7 @@ void Settler::retry_or_fail(Item& item, const Error& error, Round& round) {
 }
 
 // Postpones the items whose rows are still locked, since waiting for each would delay all others,
-// and returns the rest. All items are of one subscription and shard. `locked` is the lock error of the
+// and returns the rest. All items are of one subscription. `locked` is the lock error of the
 // batch; if it is null, each item's own is used.
 std::span<Settler::Item> Settler::postpone_locked(
     std::span<Item> items, const std::shared_ptr<const Error>& locked, Round& round) {
@@ -630,15 +630,13 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
     const auto& queue = items[0].source->queue_;
     const auto& lock_rows =
         std::get<sql::SettlementPlan::ByList>(queue.plan.settlement.batching).lock_rows;
-    const Shard shard = items[0].held->content.shard;
     std::vector<Id> ids;
     for (const auto& item : items) ids.push_back(item.held->content.id);
-    const std::array calls{
-        query::bind(lock_rows, {.ids = queue.dialect.list_of(ids), .shard = shard})};
+    const std::array calls{query::bind(lock_rows, {.ids = queue.dialect.list_of(ids)})};
     auto limits = queue.limits();
     limits.lock = settlement_lock_timeout;
     std::set<Id> free;
-    for (auto& found : queue.write(shard, limits, calls)) {
+    for (auto& found : queue.write(limits, calls)) {
         for (std::size_t i = 0; i < found.rows(); ++i)
             free.insert(read_claimed(lock_rows, found, i).content.id);
     }
@@ -651,7 +649,7 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
             std::ranges::move(find_row_calls(queue, job), std::back_inserter(lookups));
     }
     if (lookups.empty()) return locked;
-    const auto found_rows = queue.read(shard, {}, lookups);
+    const auto found_rows = queue.database.read(lookups);
     auto lookup = found_rows.begin();
     for (std::size_t i = 0; i < items.size(); ++i)
         if (locked[i]) locked[i] = (lookup++)->rows() > 0;
@@ -659,7 +657,7 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
 }
 
 Settler::LockTimeouts& Settler::Round::lock_timeouts_of(const Item& item) {
-    return lock_timeouts[{item.source->queue_.table.name(), item.held->content.shard}];
+    return lock_timeouts[item.source->queue_.table.name()];
 }
 
 bool Settler::out_of_lock_waits(const Item& item, Round& round) {

@@ -1,4 +1,4 @@
-// Group commit of job outcomes across all subscriptions of a broker.
+// Group commit of job outcomes across a broker's subscriptions to the same table.
 #pragma once
 
 #include "engine/claim/claims.hpp"
@@ -24,7 +24,7 @@
 
 namespace rowq::detail::claim {
 
-// Built-in acks and drops on one table and shard share a statement if the dialect allows; other settlements
+// Built-in acks and drops on one table share a statement if the dialect allows; other settlements
 // have their own. Call add() for each job, execute calls(), and pass the results to changed().
 //
 // Reuse the object across transactions. A thousand settlements need about 500 kB, and allocating
@@ -50,7 +50,6 @@ private:
     struct Acks {
         const Queue* queue; // the first of the queues that share this ack statement
         std::span<const sql::Statement> steps;
-        Shard shard;
         std::vector<std::size_t> numbers;
         std::vector<Id> ids;
         std::vector<Timestamp> tokens;
@@ -177,11 +176,12 @@ private:
     struct Round {
         Lane& lane;
         Items retries = {};
-        std::map<std::pair<std::string_view, Shard>, LockTimeouts> lock_timeouts = {};
+        std::map<std::string_view, LockTimeouts> lock_timeouts = {};
 
         [[nodiscard]] LockTimeouts& lock_timeouts_of(const Item& item);
     };
     void settle_due(std::span<Item> due, Round& round);
+    void settle_table(std::span<Item> due, Round& round);
     void settle(std::span<Item> items, Round& round);
     void settle_one_by_one(std::span<Item> items, Round& round);
     [[nodiscard]] std::optional<Error> commit(std::span<Item> items, Round& round);

@@ -52,7 +52,6 @@ SettlementCalls settlement_calls(
     inputs.id = content.id;
     inputs.incarnation = content.incarnation;
     inputs.claimed_at = std::min(inputs.now, content.claimed_at);
-    inputs.shard = content.shard;
     inputs.due_at = settlement.due_at;
     inputs.failure = settlement.failure.get();
     // If the claim took over an expired lease, a release restores one, as evidence of the crash.
@@ -95,8 +94,7 @@ bool changed_nothing(const db::Results& results) noexcept {
 }
 
 std::vector<db::Call> find_row_calls(const Queue& queue, const Content& job) {
-    Inputs inputs{.id = job.id, .incarnation = job.incarnation};
-    inputs.shard = job.shard;
+    const Inputs inputs{.id = job.id, .incarnation = job.incarnation};
     return {query::bind(queue.plan.inspection.find_row, inputs)};
 }
 

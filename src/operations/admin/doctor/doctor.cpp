@@ -108,10 +108,6 @@ std::vector<StatementPlan> statements(const Source& source) {
     std::vector<StatementPlan> plans;
     for (const auto& [name, statement] : sql::list_statements(subscription.planned().plan)) {
         plans.push_back({std::string(name), statement->text()});
-        if (subscription.planned().table.sharded()) {
-            plans.back().plan = "no plan: the data nodes plan each execution";
-            continue;
-        }
         try {
             const auto plan = subscription.explain(*statement, queue);
             plans.back().plan = plan ? plan->text : "no plan: the statement is not a query";

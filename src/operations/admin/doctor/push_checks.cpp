@@ -1,6 +1,7 @@
 // A failed push leaves nothing in the database, so a table that rejects every job looks idle. A trial
 // insert would use up an id and fire triggers, so these checks read the catalog instead.
 #include "engine/control/schema.hpp"
+#include "engine/preflight/topology.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "storage/sql/schema/column_types.hpp"
@@ -47,8 +48,8 @@ void check_push(Examination& exam) {
 void check_ids(Examination& exam) {
     const auto t = exam.target().table_sql();
     const auto* id = t.find(Role::id);
-    if (id == nullptr || !sql::is_sequence(*id) || !sql::is_integer(*id) || t.table.sharded())
-        return;
+    if (id == nullptr || !sql::is_sequence(*id) || !sql::is_integer(*id)) return;
+    if (preflight::is_in_distributed_schema(exam.database(), t.table)) return;
     std::string sequence;
     if (const auto select = exam.queries().id_sequence(t)) {
         const auto found = exam.read(*select);

@@ -1,7 +1,7 @@
 // Checks whether workers can start on the table, and whether their claims are efficient.
+#include "engine/preflight/topology.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "storage/query/bind.hpp"
-#include "storage/query/shard_map.hpp"
 #include "storage/sql/schema/recommended_indexes.hpp"
 
 #include <fmt/format.h>
@@ -55,26 +55,6 @@ std::int64_t rows_locked_by_workers(Examination& exam, const std::string& queue)
         exam.live().running, [&](const auto& entry) { return entry.second.job.queue == queue; });
 }
 
-bool data_nodes_answer(Examination& exam) {
-    if (!exam.described().table.sharded()) return true;
-    query::ShardMap shards(exam.database(), exam.described().table);
-    bool all_answer = true;
-    for (const auto& node : shards.nodes()) {
-        const auto failure = shards.probe(node);
-        if (!failure) continue;
-        all_answer = false;
-        exam.add(
-            {"unreachable",
-             Severity::error,
-             fmt::format(
-                 "the data node {} does not answer, so the jobs in its {} shards wait", node.name,
-                 node.shards.size()),
-             {{"node", node.name}, {"error", reason_of(*failure)}},
-             "start the data node, or switch to its standby"});
-    }
-    return all_answer;
-}
-
 } // namespace
 
 void add_startup_findings(
@@ -95,7 +75,6 @@ void add_startup_findings(
 }
 
 void check_table_lock(Examination& exam) {
-    if (!data_nodes_answer(exam)) return exam.give_up_on_table("a data node is unreachable");
     const auto probe = exam.queries().table_lock(exam.described());
     if (waits_for_table_lock(exam)) {
         exam.give_up_on_table("the table is locked");
@@ -106,7 +85,7 @@ void check_table_lock(Examination& exam) {
              probe.severity,
              probe.message,
              {},
-             exam.described().table.sharded()
+             preflight::is_in_distributed_schema(exam.database(), exam.described().table)
                  ? "find its transaction on a data node in the view citus_locks, and end it"
                  : "end the transaction that holds it"});
     } else if (
@@ -176,7 +155,7 @@ void check_indexes(Examination& exam) {
 void check_claim_plan(Examination& exam) {
     const auto& subscription = exam.subscription();
     const auto t = subscription.table_sql();
-    if (t.table.sharded()) throw std::runtime_error("the data nodes plan the claims");
+    if (t.table.is_distributed()) throw std::runtime_error("the schema's node plans the claims");
     const auto plan =
         subscription.explain(sql::head_query(subscription.planned().plan), exam.largest_queue())
             .value();
@@ -199,7 +178,7 @@ void check_claim_plan(Examination& exam) {
 
 void check_locked_rows(Examination& exam) {
     const auto t = exam.subscription().table_sql();
-    if (t.table.sharded()) throw std::runtime_error("the data nodes hold the row locks");
+    if (t.table.is_distributed()) throw std::runtime_error("the schema's node holds the row locks");
     for (const auto& queue : long_queues(exam.stats())) {
         const auto probe = exam.queries().locked_rows(
             t, queue, rows_locked_by_workers(exam, queue), exam.options());

@@ -1,6 +1,7 @@
 #include "operations/admin/explain/explain.hpp"
 
 #include "engine/claim/file_lock/file_lock_claims.hpp"
+#include "engine/preflight/topology.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "foundation/runtime/deadline.hpp"
 #include "operations/admin/explain/facts.hpp"
@@ -138,13 +139,12 @@ public:
         return table_queries_ && waits_for_lock(table_queries_->read_probe);
     } catch (const Error& error) {
         if (error.code() == ErrorCode::schema) return false; // Source::open() says it more clearly
-        if (table_.sharded() && error.connection_lost()) return false; // may be another job's node
         throw error.at(table_.name(), "");
     }
 
     [[nodiscard]] HeldLock table_lock_holders() {
         auto lock = find_holders(table_queries_.value().holders);
-        if (lock.holders.empty() && table_.sharded()) notes_.add(data_node_locks_note);
+        if (lock.holders.empty() && is_distributed_) notes_.add(data_node_locks_note);
         return lock;
     }
 
@@ -168,7 +168,7 @@ public:
 
     // Fills in the locks on the job's row and key.
     void inspect_job(const Target& target, JobFacts& facts) {
-        if (target.table.sharded()) return notes_.add(data_node_locks_note);
+        if (is_distributed_) return notes_.add(data_node_locks_note);
         const auto queries = sql::row_lock_queries(database_.kind(), target.table_sql());
         if (!queries)
             return notes_.attempt("check the file locks", [&] { inspect_file_locks(facts); });
@@ -274,6 +274,7 @@ private:
     db::Database& database_;
     const TableSpec& table_;
     ExplainNotes& notes_;
+    const bool is_distributed_ = preflight::is_in_distributed_schema(database_, table_);
     std::optional<sql::TableLockQueries> table_queries_; // empty on SQLite
 };
 
@@ -572,7 +573,7 @@ void FactGatherer::describe_table(const Target& target) {
 void FactGatherer::read_row(const JobTables& tables) {
     const Target& target = tables.target();
     facts_.job = find_job_summary(tables, facts_.id);
-    const auto view = tables.narrowed_to(facts_.id, tables.views().front());
+    const auto view = tables.views().front();
     const auto row =
         fetch_unless_locked(target.database, sql::select_claim_columns(view.t), {.id = facts_.id});
     if (row.rows() == 0) {
@@ -706,8 +707,7 @@ std::optional<JobInfo> find_job_summary(const JobTables& tables, const Id& id) {
     const auto filter = tables.checked({.ids = {id}});
     if (!filter) return std::nullopt;
     for (const auto& view : tables.views()) {
-        auto jobs = read_job_infos(
-            tables, tables.narrowed_to(filter->ids.list().front(), view), *filter, 0);
+        auto jobs = read_job_infos(tables, view, *filter, 0);
         if (!jobs.empty()) return std::move(jobs.begin()->second);
     }
     return std::nullopt;

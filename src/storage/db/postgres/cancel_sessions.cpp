@@ -25,7 +25,7 @@ constexpr std::chrono::milliseconds long_standby_wait{5'000};
 // A pooler announces a process id of its own, so the query finds no row.
 std::string name_postgres_session(
     PGconn* connection, const PgShared& shared, std::chrono::milliseconds timeout) {
-    if (shared.dialect || shared.pools_transactions()) return {};
+    if (shared.pools_transactions()) return {};
     const auto select = fmt::format(
         "SELECT {} FROM pg_stat_get_activity(pg_backend_pid()) WHERE pid = {}",
         postgres_session_name, PQbackendPID(connection));
@@ -41,7 +41,6 @@ std::string name_postgres_session(
 AbandonedSessions::Names cancel_postgres_sessions(
     Connection& connection, const PgShared& shared, const AbandonedSessions::Names& sessions,
     std::chrono::milliseconds timeout) {
-    if (shared.dialect) return {};
     // An on-connect hook may have set a role that cannot see the user's sessions.
     const Query as_session_user("SET LOCAL ROLE NONE");
     const Query cancel(fmt::format(

@@ -92,7 +92,7 @@ std::string set_up(PGconn* connection, Deadline deadline, PgShared& shared) {
     const bool pooled = shared.pools_transactions();
     const bool checks = !pooled && PQserverVersion(connection) >= 140000;
     const auto apply = [&](const std::string& settings) {
-        return run_simple_query(connection, shared.rewrite(settings), deadline);
+        return run_simple_query(connection, settings, deadline);
     };
     auto applied = apply(pooled ? select_has_citus() : session_settings(checks));
     if (applied.kind == Status::statement_error && checks) applied = apply(session_settings(false));

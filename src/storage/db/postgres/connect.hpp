@@ -7,8 +7,6 @@
 #include "storage/db/postgres/handle.hpp"
 #include "storage/db/postgres/url.hpp"
 
-#include <rowq/dialect.hpp>
-
 #include <libpq-fe.h>
 
 #include <atomic>
@@ -25,7 +23,6 @@ struct PgShared {
     PostgresUrl url;
     std::chrono::milliseconds statement_timeout{};
     PgLockMonitor* lock_monitor = nullptr;
-    std::shared_ptr<const PostgresDialect> dialect; // null: standard PostgreSQL
     ConnectHooks hooks = {};
     ShutdownDeadline shutdown = {};
     HostSelector* selector = nullptr; // set if url.seeks_primary()
@@ -34,11 +31,7 @@ struct PgShared {
     std::atomic<PoolMode> pool_mode{url.pool_mode()};
     std::atomic<bool> has_citus{false}; // as the latest connection found it
 
-    // Returns the SQL to send, which a custom dialect may rewrite.
-    [[nodiscard]] std::string rewrite(const std::string& sql) const {
-        return dialect ? dialect->statement(sql) : sql;
-    }
-    [[nodiscard]] bool commits_asynchronously() const noexcept { return !dialect && !has_citus; }
+    [[nodiscard]] bool commits_asynchronously() const noexcept { return !has_citus; }
     [[nodiscard]] bool pools_transactions() const noexcept {
         return pool_mode == PoolMode::transaction;
     }

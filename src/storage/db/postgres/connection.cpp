@@ -81,7 +81,7 @@ void PgStatementCache::send_deallocations(PgPipeline& pipeline) {
 
 void PgStatementCache::send_prepares(PgPipeline& pipeline) {
     for (const auto& [query, name] : missing_) {
-        pipeline.prepare(name, shared_.rewrite(query->text()));
+        pipeline.prepare(name, query->text());
         pipeline.describe(name);
     }
 }
@@ -117,9 +117,8 @@ Results PostgresConnection::run(std::span<const Call> calls, Frame frame) {
     return run_directly(calls, frame);
 }
 
-// A server with a custom dialect may not support the statements that isolate session state.
 Result PostgresConnection::run_user(std::span<const Call> calls) {
-    return shared_.dialect ? Connection::run_user(calls) : session_state_.run_user(calls);
+    return session_state_.run_user(calls);
 }
 
 Results PostgresConnection::run_directly(std::span<const Call> calls, Frame frame) {
@@ -217,9 +216,9 @@ void PostgresConnection::prepare_missing(Deadline deadline, const Frame& frame, 
     const bool suspended = suspend_server_timeouts(sent);
     statements_.send_deallocations(sent.pipeline);
     if (limits_locks)
-        send_begin(sent.pipeline, {.lock = frame.limits.lock, .stays_local = true});
+        send_begin(sent.pipeline, {.lock = frame.limits.lock});
     else if (shared_.pools_transactions() && !in_transaction()) // parsing depends on the settings
-        sent.pipeline.execute(shared_.rewrite(transaction_settings()).c_str());
+        sent.pipeline.execute(transaction_settings().c_str());
     const std::size_t first = sent.pipeline.steps();
     statements_.send_prepares(sent.pipeline);
     if (limits_locks) sent.pipeline.execute("COMMIT");
@@ -236,9 +235,9 @@ void PostgresConnection::prepare_missing(Deadline deadline, const Frame& frame, 
 
 // For statements that must wait for locks indefinitely, disables lock_timeout and statement_timeout
 // until the transaction ends: either would abort it and release its row locks. The first result
-// column says whether one was set. Returns false if nothing was sent, as with a custom dialect.
+// column says whether one was set. Returns false if nothing was sent.
 bool PostgresConnection::suspend_server_timeouts(SentRun& sent) const {
-    if (sent.lock_wait == nullptr || shared_.dialect) return false;
+    if (sent.lock_wait == nullptr) return false;
     sent.pipeline.execute(
         "VALUES (current_setting('lock_timeout') <> '0' OR "
         "current_setting('statement_timeout') <> '0', "
@@ -253,12 +252,10 @@ PostgresConnection::SentRun PostgresConnection::send_run(
     Frame frame = run.frame;
     const auto lock_timeout = frame.limits.lock.count();
     // Omit BEGIN and COMMIT around a single statement, because everything before a pipeline Sync
-    // forms an implicit transaction. A lock timeout then needs set_config(), which a server with a
-    // custom dialect may lack. Citus needs the block, or a data node would get no settings, and
+    // forms an implicit transaction. Citus needs the block, or a data node would get no settings, and
     // could commit a statement that is then reported as failed.
     const bool implicit_transaction = frame.begin && frame.commit && run.calls.size() <= 1 &&
-                                      !frame.limits.isolation && !shared_.has_citus &&
-                                      (lock_timeout == 0 || !shared_.dialect);
+                                      !frame.limits.isolation && !shared_.has_citus;
     if (implicit_transaction) frame.begin = frame.commit = false;
     const bool implied = !frame.begin && !in_transaction;
     parameters_.clear();
@@ -304,13 +301,10 @@ void PostgresConnection::send_begin(PgPipeline& pipeline, const RunOptions& limi
     const auto lock_timeout = limits.lock.count();
     if (!shared_.pools_transactions() && lock_timeout <= 0) return send_query(pipeline, begin);
     pipeline.execute(begin.text().c_str());
-    const auto apply = [&](const std::string& sql) {
-        pipeline.execute(shared_.rewrite(sql).c_str());
-    };
+    const auto apply = [&](const std::string& sql) { pipeline.execute(sql.c_str()); };
     if (shared_.pools_transactions()) apply(transaction_settings());
     if (lock_timeout <= 0) return;
-    if (shared_.has_citus && !limits.stays_local)
-        std::ranges::for_each(data_node_settings(), apply);
+    if (shared_.has_citus) std::ranges::for_each(data_node_settings(), apply);
     apply(fmt::format("SET LOCAL lock_timeout = {}", lock_timeout));
 }
 
@@ -318,7 +312,7 @@ void PostgresConnection::send_idle_timeout(PgPipeline& pipeline, std::chrono::se
     if (timeout.count() == 0) return;
     const auto sql =
         fmt::format("SET LOCAL idle_in_transaction_session_timeout = '{}s'", timeout.count());
-    pipeline.execute(shared_.rewrite(sql).c_str());
+    pipeline.execute(sql.c_str());
 }
 
 void PostgresConnection::send_query(
@@ -326,8 +320,6 @@ void PostgresConnection::send_query(
     const PgStatement& statement = *statements_.find(query);
     if (!statement.name.empty() && !session_state_.distrusts_prepared())
         pipeline.execute_prepared(statement, values);
-    else if (shared_.dialect)
-        pipeline.execute(shared_.rewrite(query.text()).c_str(), statement, values);
     else
         pipeline.execute(query.text().c_str(), statement, values);
 }
@@ -448,10 +440,8 @@ void PostgresConnection::rollback_to_savepoint() {
     session_state_.rolled_back_to_savepoint();
 }
 
-// A server with a custom dialect may not support the planner settings.
 std::span<const Query> PostgresConnection::planner_reset() const noexcept {
     static const auto& queries = never_destroyed<std::vector<Query>>(planner_reset_queries());
-    if (shared_.dialect) return {};
     return queries;
 }
 

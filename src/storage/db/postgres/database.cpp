@@ -40,7 +40,6 @@ public:
               .url = {url, options.statement_timeout},
               .statement_timeout = options.statement_timeout,
               .lock_monitor = &lock_monitor_,
-              .dialect = options.dialect,
               .hooks = options.hooks} {
         if (shared_.url.seeks_primary()) select_hosts();
     }
@@ -50,7 +49,7 @@ public:
     std::string name() const override { return shared_.url.name(); }
     ConnectedSession connect() override;
     std::unique_ptr<UserSession> wrap_connection(void* handle) override {
-        return wrap_postgres_connection(handle, shared_.dialect.get(), parameter_types_);
+        return wrap_postgres_connection(handle, parameter_types_);
     }
     void set_shutdown_deadline(std::chrono::steady_clock::time_point at) noexcept override {
         shared_.shutdown.set(at);
@@ -109,10 +108,7 @@ ConnectedSession PostgresServerDatabase::connect() {
     server.version = version == nullptr ? std::to_string(server.major) : version;
     server.transport = transport_of(handle.get());
     server.shares_sessions = shared_.pools_transactions();
-    if (shared_.dialect) {
-        server.takes_named_locks = shared_.dialect->has_advisory_locks();
-        server.notifies = shared_.dialect->has_notifications();
-    }
+    server.has_citus = shared_.has_citus;
     auto connection = std::make_unique<PostgresConnection>(std::move(handle), shared_);
     if (shared_.hooks.on_connect) connection->set_up(shared_.hooks.on_connect);
     return {std::move(connection), std::move(server), std::move(session_name)};

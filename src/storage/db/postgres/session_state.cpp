@@ -151,8 +151,7 @@ void PgSessionState::run_script(const std::string& statements) {
     connection_.restore_pipeline_mode();
     PGconn* const handle = connection_.handle_.get();
     PQexitPipelineMode(handle);
-    const auto ran = run_simple_query(
-        handle, connection_.shared_.rewrite(statements), connection_.deadline_of({}));
+    const auto ran = run_simple_query(handle, statements, connection_.deadline_of({}));
     if (ran.kind == SimpleQueryResult::Kind::complete && PQenterPipelineMode(handle) == 1) return;
     connection_.close();
     throw connection_error(

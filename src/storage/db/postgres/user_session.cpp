@@ -67,9 +67,8 @@ void round_trip(PgPipeline& pipeline, bool commits, const OnResult& on_result) {
 
 class PostgresUserSession final : public UserSession {
 public:
-    PostgresUserSession(
-        PGconn* connection, const PostgresDialect* dialect, PostgresParameterTypes& types) noexcept
-        : connection_(connection), dialect_(dialect), types_(types) {}
+    PostgresUserSession(PGconn* connection, PostgresParameterTypes& types) noexcept
+        : connection_(connection), types_(types) {}
 
     [[nodiscard]] bool in_transaction() const noexcept override {
         return PQtransactionStatus(connection_) != PQTRANS_IDLE;
@@ -83,7 +82,6 @@ private:
     void set_up(PgPipeline& pipeline);
 
     PGconn* connection_;
-    const PostgresDialect* dialect_;
     PostgresParameterTypes& types_;
     std::vector<std::string>
         restore_settings_; // statements that restore the application's settings
@@ -111,10 +109,7 @@ Results PostgresUserSession::execute(
         pipeline.execute(std::string(before).c_str());
         set_up(pipeline);
     }
-    const auto prepare = [&](const Query& query) {
-        pipeline.prepare(
-            "", dialect_ != nullptr ? dialect_->statement(query.text()) : query.text());
-    };
+    const auto prepare = [&](const Query& query) { pipeline.prepare("", query.text()); };
     std::map<const Query*, PgStatement> statements;
     std::map<std::size_t, const Query*> described; // by the step of the description
     for (const Call& call : calls) {
@@ -185,8 +180,7 @@ void PostgresUserSession::command(std::string_view text) {
 
 } // namespace
 
-std::unique_ptr<UserSession> wrap_postgres_connection(
-    void* handle, const PostgresDialect* dialect, PostgresParameterTypes& types) {
+std::unique_ptr<UserSession> wrap_postgres_connection(void* handle, PostgresParameterTypes& types) {
     auto* const connection = static_cast<PGconn*>(handle);
     if (PQstatus(connection) != CONNECTION_OK) reject_user_connection("it is not connected");
     if (PQpipelineStatus(connection) != PQ_PIPELINE_OFF)
@@ -197,7 +191,7 @@ std::unique_ptr<UserSession> wrap_postgres_connection(
     case PQTRANS_INERROR: reject_user_connection("its transaction is aborted; roll it back first");
     default: reject_user_connection("it has unread results; read them first");
     }
-    return std::make_unique<PostgresUserSession>(connection, dialect, types);
+    return std::make_unique<PostgresUserSession>(connection, types);
 }
 
 } // namespace rowq::detail::db

@@ -3,7 +3,6 @@
 
 #include "storage/sql/claims/predicates.hpp"
 #include "storage/sql/schema/recommended_indexes.hpp"
-#include "storage/sql/shards.hpp"
 
 namespace rowq::detail::sql {
 
@@ -104,17 +103,16 @@ std::optional<KeyPlans> key_plans(
         return dialect.plan(table.with_key_access(access), catalog, dead_letter).claim;
     };
     const TableSpec by_key = table.with_key_access(KeyAccess::each_key);
-    const TableSql t = for_one_shard({dialect, by_key, catalog});
+    const TableSql t{dialect, by_key, catalog};
     const bool by_rows = !dialect.index_features().recursive_skip_scan;
     const auto select_key_page = by_rows ? select_keys_of_rows : select_keys_recursively;
     const auto advice = key_index_advice(dialect, table, catalog);
     KeySearchPlan search{
-        select_front_keys(for_one_shard({dialect, table, catalog})),
-        select_key_page(t, " IS NOT NULL"), select_key_page(t, " > " + Parameter::key)};
+        select_front_keys({dialect, table, catalog}), select_key_page(t, " IS NOT NULL"),
+        select_key_page(t, " > " + Parameter::key)};
     if (t.nullable(Role::partition_key)) { // the key index may leave these jobs out
         const TableSpec keyless = table.with_key_access(KeyAccess::null_key);
-        search.null_is_due =
-            t.statement("SELECT " + key_is_due(for_one_shard({dialect, keyless, catalog}), {}));
+        search.null_is_due = t.statement("SELECT " + key_is_due({dialect, keyless, catalog}, {}));
     }
     if (by_rows)
         search.key_is_due = t.statement("SELECT " + key_is_due(t, has_key(t, Parameter::key)));

@@ -80,7 +80,7 @@ void replace_listed_texts(
 } // namespace
 
 std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
-    const auto& [claim, settlement, inspection, custom, due_ids, due_shards, sequences, probe] =
+    const auto& [claim, settlement, inspection, custom, due_ids, two_phase_commit, sequences, probe] =
         plan;
     StatementList list;
     list.add_all("claim", claim, sequences);
@@ -97,7 +97,7 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
     list.add("finding unfinished jobs", inspection.unfinished);
     list.add("finding invalid ids", inspection.invalid_ids);
     list.add("finding blocked FIFO groups", inspection.dead_heads);
-    list.add("finding shards with due jobs", due_shards);
+    list.add("requiring a two-phase commit", two_phase_commit);
     if (const auto* keys = std::get_if<AdvisoryPlan>(&claim))
         list.add_all("unlock", keys->unlock, keys->unlock_all);
     list.add("renew", custom.renew);

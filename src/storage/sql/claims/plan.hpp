@@ -209,7 +209,6 @@ struct InspectionPlan {
     Statement find_row; // selects a row by id and incarnation, with its lease token if there is one
     // Given queue names in `ids`, selects the zero-based positions of those that have a due row.
     // Rows under a row or advisory lock count; rows with an active lease do not.
-    // On a table with shards it always selects position 0.
     Statement due_queues;
     Statement unfinished; // returns a row if the queue has an unfinished job, due or not
     // If the id column can hold undecodable values: selects the first few due rows that have one.
@@ -244,9 +243,8 @@ struct QueuePlan {
     InspectionPlan inspection;
     CustomStatements custom = {};
     std::optional<Statement> due_ids = {}; // set if batches wait to fill; see select_due_ids()
-    std::optional<Statement> due_shards =
-        {}; // set if TableSpec::sharded(); see select_due_shards()
-    std::optional<SequencePlan> sequences = {}; // set if TableSpec::has_ordered_batches()
+    std::optional<Statement> two_phase_commit = {}; // see require_two_phase_commit()
+    std::optional<SequencePlan> sequences = {};     // set if TableSpec::has_ordered_batches()
     std::optional<ProbePlan> probe = {}; // set on a server, if claims can start after a cursor
 };
 

@@ -39,8 +39,7 @@ InspectionPlan inspection_plan(
     }
     return {
         .find_row = t.select(
-            row_columns,
-            t.name + where({t.in_shard, t.id + " = " + Parameter::id, t.has_incarnation()})),
+            row_columns, t.name + where({t.id + " = " + Parameter::id, t.has_incarnation()})),
         .due_queues = t.statement(due_queues, {Output::seen}),
         .unfinished = t.select({{"1", Output::seen}}, unfinished + " LIMIT 1"),
         .dead_heads = select_dead_heads(t),

@@ -40,10 +40,10 @@ Sql has_accessed_key(const TableSql& t) {
 }
 
 Sql queue_matches(const TableSql& t, const Sql& comparison) {
-    if (!t.has(Role::queue)) return conjunction({t.in_shard, has_accessed_key(t)});
+    if (!t.has(Role::queue)) return has_accessed_key(t);
     return conjunction(
-        {t.in_shard, in_subscription_queue(t),
-         t.queue_name(t.table.column(Role::queue)) + comparison, has_accessed_key(t)});
+        {in_subscription_queue(t), t.queue_name(t.table.column(Role::queue)) + comparison,
+         has_accessed_key(t)});
 }
 
 // Returns the role that an ordered scan must match as a range, if any; see OrderedScan. It is the

@@ -100,7 +100,7 @@ Sql where_claimed_row(const TableSql& t) {
         text << " AND " << t.column(Role::locked_until) << t.dialect.token_equals()
              << t.lease_time(Parameter::token);
     if (t.table.locks_separately()) text << t.dialect.locked_row_condition();
-    return conjunction({text, t.has_incarnation(), t.in_shard, t.unique_id});
+    return conjunction({text, t.has_incarnation(), t.unique_id});
 }
 
 Statement update_claimed_row(const TableSql& t, const std::vector<Sql>& assignments) {

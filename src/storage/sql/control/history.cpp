@@ -399,8 +399,7 @@ Statement select_recorded_jobs(
         text << ", SUBSTR(" << payload_as_string(t) << ", 1, " << Sql::value(payload_bytes) << ")";
         returned.push_back(Output::payload);
     }
-    return t.statement(
-        text + " FROM " + t.name + where({t.in_shard, id_among(t, ids)}), std::move(returned));
+    return t.statement(text + " FROM " + t.name + where({id_among(t, ids)}), std::move(returned));
 }
 
 Statement select_if_never_failed(const TableSql& t, const Id& job) {

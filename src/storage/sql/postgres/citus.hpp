@@ -1,34 +1,20 @@
-// Statements that distribute a table with Citus, and that read how it is distributed.
+// Statements for a server with Citus, which keeps each distributed schema on one of its nodes.
 #pragma once
 
 #include "storage/sql/dialect.hpp"
 
 #include <string>
-#include <string_view>
 
 namespace rowq::detail::sql {
 
-// Returns a row if the database has the Citus extension.
-[[nodiscard]] Statement select_citus_extension();
+// Returns a row if Citus manages the table: whether it is in a distributed schema, and whether the
+// server is the coordinator.
+[[nodiscard]] Statement select_citus_table(const TableSpec& table);
 
-// Needs the extension. Returns a row if Citus manages the table: its distribution column or NULL,
-// whether each of its hash shards is on one node, whether the server is the coordinator, and whether
-// the control tables are shared.
-[[nodiscard]] Statement select_citus_distribution(const TableSpec& table);
-
-// Needs the extension. Selects each shard as its node's name, whether that is this server, and its
-// number. Sorted by node, starting with this server. Empty unless the table is distributed.
-[[nodiscard]] Statement select_shard_placements(const TableSpec& table);
-// Lets every node use the coordinator's control tables, if the nodes know its address. Idempotent.
-[[nodiscard]] std::string share_control_tables_ddl(std::string_view table);
-
-// Raises an error that says what to do unless the server is a Citus coordinator.
-[[nodiscard]] std::string require_citus_ddl();
-
-// Gives each value of the standard table's shard column its own shard. Idempotent.
-[[nodiscard]] std::string distribute_table_ddl(std::string_view table);
-
-// Whether share_control_tables_ddl() makes this table available on the data nodes.
-[[nodiscard]] bool is_on_every_node(std::string_view control_table);
+// Makes a handler's transaction atomic, also if it writes to ordinary tables of this server. Citus
+// ignores those when it decides whether a commit needs two phases. It would commit the ack on the
+// schema's node first, and a crash could lose the rest. The statement inserts no row, but Citus
+// commits every INSERT .. SELECT from outside the schema in two phases.
+[[nodiscard]] Statement require_two_phase_commit(const std::string& quoted_table);
 
 } // namespace rowq::detail::sql

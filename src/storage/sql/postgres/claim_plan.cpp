@@ -9,7 +9,6 @@
 #include "storage/sql/claims/settlement.hpp"
 #include "storage/sql/postgres/partitions.hpp"
 #include "storage/sql/postgres/settle_and_renew.hpp"
-#include "storage/sql/shards.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -267,7 +266,7 @@ using SelectDue = Sql (*)(const TableSql&, const Sql& columns, const Sql& lockin
 
 bool can_resume(const TableSql& t) {
     return !t.table.fifo() && !t.nullable(Role::priority) && !t.nullable(Role::order_by) &&
-           !t.table.reads_by_key() && !t.table.has_custom_claim() && !t.table.sharded();
+           !t.table.reads_by_key() && !t.table.has_custom_claim();
 }
 
 ProbePlan probe_plan(const TableSql& t) {
@@ -335,8 +334,7 @@ Statement claim_leases(const TableSql& t, SelectDue select) {
         "WITH rowq_due AS MATERIALIZED (" +
             select(t, selected, t.lock_or_skip(change_by_claim(t))) + "), rowq_taken AS (UPDATE " +
             t.name + " SET " + t.set_lease() + " FROM " + postgres_lookup_list("rowq_due") +
-            where(
-                {t.in_shard, t.id + postgres_is_listed, postgres_require_unique_id(t, "rowq_id")}) +
+            where({t.id + postgres_is_listed, postgres_require_unique_id(t, "rowq_id")}) +
             " RETURNING " + job.definitions + ", " + order.definitions + ") SELECT " +
             joined(results, ", ") + " FROM rowq_taken ORDER BY " + t.claim_order(order.each_name),
         outputs(columns));
@@ -439,18 +437,6 @@ ClaimPlan claim_plan(const TableSql& t) {
     return row_lock_plan(t);
 }
 
-// A poll would need every node, so it always answers "maybe", and a claim does the search.
-QueuePlan plan_with_shards(const TableSql& t) {
-    const TableSql one = for_one_shard(t);
-    auto inspection = inspection_plan(t, "SELECT 0", {});
-    inspection.find_row = inspection_plan(one, "", {}).find_row;
-    return {
-        .claim = claim_plan(one),
-        .settlement = postgres_settlement_plan(one),
-        .inspection = std::move(inspection),
-        .due_shards = select_due_shards(t)};
-}
-
 }} // namespace ::postgres
 
 std::string postgres_key_hash(const TableSql& t) {
@@ -458,7 +444,6 @@ std::string postgres_key_hash(const TableSql& t) {
 }
 
 QueuePlan postgres_plan(TableSql t) {
-    if (t.table.sharded()) return postgres::plan_with_shards(t);
     // A lease token identifies the row. A ctid does not, because it is unique only in its partition.
     if (!t.uses(ClaimStrategy::lease))
         t.unique_id = postgres_require_unique_id(

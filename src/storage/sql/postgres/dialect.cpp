@@ -5,6 +5,7 @@
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/claims/settlement.hpp"
 #include "storage/sql/postgres/claim_plan.hpp"
+#include "storage/sql/postgres/notify_trigger.hpp"
 #include "storage/sql/postgres/partitions.hpp"
 #include "storage/sql/postgres/settle_and_renew.hpp"
 #include "storage/sql/schema/column_types.hpp"
@@ -368,7 +369,16 @@ public:
         return Dialect::drop_schema(name) + " CASCADE";
     }
     std::optional<Statement> notify() const override {
-        return Statement("SELECT pg_notify($1, $2)", {Parameter::channel, Parameter::queue});
+        return Statement(
+            "SELECT pg_notify(" + postgres_channel("$1") + ", $2)",
+            {Parameter::channel, Parameter::queue});
+    }
+    std::optional<Statement> select_channel(std::string_view table) const override {
+        return Statement(
+            "SELECT " + postgres_channel("nspname || '.' || relname") +
+            " FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace"
+            " WHERE pg_class.oid = CAST(" +
+            literal(quote_table(table)) + " AS regclass)");
     }
     std::optional<Statement> listen(std::string_view channel) const override {
         return Statement("LISTEN " + quote(channel));

@@ -5,7 +5,6 @@
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/claims/predicates.hpp"
 #include "storage/sql/postgres/partitions.hpp"
-#include "storage/sql/shards.hpp"
 
 #include <fmt/format.h>
 
@@ -493,9 +492,7 @@ public:
     // Planning takes the statement's table lock. A standby accepts EXPLAIN for any statement.
     std::vector<std::string> table_lock_tests(const TableSql& t) const override {
         const std::string no_rows = " FROM " + t.name + " WHERE false";
-        return {
-            "EXPLAIN DELETE" + no_rows,
-            t.table.sharded() ? select_nothing_in_all_shards(t) : "SELECT 1" + no_rows};
+        return {"EXPLAIN DELETE" + no_rows, "SELECT 1" + no_rows};
     }
 
     // A strong lock that is not granted yet also blocks everyone who asks after it.

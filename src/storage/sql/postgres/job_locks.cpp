@@ -2,7 +2,6 @@
 #include "storage/sql/reports/job_locks.hpp"
 
 #include "storage/sql/postgres/claim_plan.hpp"
-#include "storage/sql/shards.hpp"
 
 namespace rowq::detail::sql {
 
@@ -98,8 +97,7 @@ TableLockQueries postgres_table_lock_queries(const TableSql& t) {
             literal(t.name) +
             ") AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock',"
             " 'AccessExclusiveLock') ORDER BY rank"));
-    const auto read = t.table.sharded() ? select_nothing_in_all_shards(t)
-                                        : "SELECT 1 FROM " + t.name + " LIMIT 0";
+    const auto read = "SELECT 1 FROM " + t.name + " LIMIT 0";
     return {t.statement(read), std::nullopt, {holders}};
 }
 

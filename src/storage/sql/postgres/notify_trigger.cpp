@@ -5,6 +5,12 @@
 
 namespace rowq::detail::sql {
 
+// A channel's name has at most 63 bytes.
+std::string postgres_channel(const std::string& name) {
+    return "CASE WHEN octet_length(CAST(" + name + " AS text)) <= 63 THEN " + name +
+           " ELSE 'rowq.' || to_hex(hashtextextended(" + name + ", 0)) END";
+}
+
 // An existing function is kept, because only its owner may replace it. The trigger fires once per
 // statement and notifies each queue once. It sends an empty payload, meaning all queues, if there
 // are many queues or a name is long: an oversized payload would fail the insert.
@@ -24,11 +30,14 @@ std::string postgres_notify_trigger_ddl(const Dialect& dialect, std::string_view
            "() RETURNS trigger LANGUAGE plpgsql AS $announce$\n"
            "    DECLARE\n"
            "        queues text[];\n"
+           "        qualified text := TG_TABLE_SCHEMA || '.' || TG_TABLE_NAME;\n"
            "    BEGIN\n"
            "        SELECT array_agg(queue) INTO queues"
            " FROM (SELECT DISTINCT queue FROM rowq_new LIMIT 101) AS rowq_queues;\n"
            "        IF cardinality(queues) > 100 THEN queues := ARRAY['']; END IF;\n"
-           "        PERFORM pg_notify(TG_TABLE_NAME, CASE WHEN octet_length(name) > 100 THEN ''"
+           "        PERFORM pg_notify(" +
+           postgres_channel("qualified") +
+           ", CASE WHEN octet_length(name) > 100 THEN ''"
            " ELSE name END) FROM unnest(queues) AS rowq_queue(name);\n"
            "        RETURN NULL;\n"
            "    END\n"

@@ -31,9 +31,7 @@ Sql listed_leases(const TableSql& t) {
         ") AS rowq_asked(rowq_id, rowq_token)");
 }
 
-Sql has_listed_id(const TableSql& t) {
-    return conjunction({t.in_shard, t.id + postgres_is_listed});
-}
+Sql has_listed_id(const TableSql& t) { return t.id + postgres_is_listed; }
 
 Sql has_listed_lease(const TableSql& t) {
     return has_listed_id(t) + " AND " + t.column(Role::locked_until) +
@@ -63,7 +61,7 @@ SettlementPlan::ByList settle_by_list(const TableSql& t) {
         postgres_id_list(t) +
         ") AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT "
         "rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is";
-    const Sql listed = t.name + where({t.in_shard, t.id + " = ANY(" + postgres_id_list(t) + ")"});
+    const Sql listed = t.name + where({t.id + " = ANY(" + postgres_id_list(t) + ")"});
     const auto effect = t.table.keeps_done_jobs()
                             ? t.update_of({Role::status, Role::processed_at, Role::locked_until})
                             : RowChange::removes_key;

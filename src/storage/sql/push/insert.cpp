@@ -1,7 +1,6 @@
 #include "storage/sql/push/insert.hpp"
 
 #include "storage/sql/push/unique_keys.hpp"
-#include "storage/sql/shards.hpp"
 #include "storage/sql/table_sql.hpp"
 
 #include <rowq/error.hpp>
@@ -34,7 +33,6 @@ std::optional<Parameter> written(
     case Role::status: return Parameter::status;
     case Role::created_at: return given(false, Parameter::now);
     case Role::kind: // one of shape.columns, if the push names it
-    case Role::shard:
     case Role::unique_key:
     case Role::unique_slot:
     case Role::locked_by:
@@ -49,17 +47,6 @@ std::optional<Parameter> written(
     case Role::processed_at: return std::nullopt;
     }
     throw Error(ErrorCode::invalid_config, "internal error: unknown column role in an insert");
-}
-
-// Refers to the partition key of the row `row`, which must be 0 if the rows share it.
-std::string inserted_shard(
-    const Dialect& dialect, const TableSpec& table, const std::vector<WrittenColumn>& values,
-    std::size_t row, std::span<const Shard> shards) {
-    for (std::size_t i = 0; i < values.size() && table.keyed(); ++i) {
-        if (values[i].name == table.column(Role::partition_key))
-            return shard_of_new_job(dialect.placeholder(row * values.size() + i + 1), shards);
-    }
-    return shard_of_new_job("", shards);
 }
 
 } // namespace
@@ -81,7 +68,6 @@ Statement insert_jobs(const TableSql& t, const InsertShape& shape, std::size_t r
     const auto values = written_columns(table, shape);
     std::vector<std::string> columns;
     for (const auto& column : values) columns.push_back(dialect.quote(column.name));
-    if (table.sharded()) columns.push_back(t.column(Role::shard));
     if (shape.rank != Rank::none)
         columns.insert(columns.end(), {t.column(Role::unique_key), t.column(Role::unique_slot)});
     Sql text;
@@ -94,9 +80,6 @@ Statement insert_jobs(const TableSql& t, const InsertShape& shape, std::size_t r
         std::vector<Sql> list;
         for (const auto& column : values)
             list.emplace_back(column.value, column.time, shape.shares(column.value));
-        if (table.sharded())
-            list.emplace_back(
-                inserted_shard(dialect, table, values, shape.per_job ? row : 0, shape.shards));
         const Sql data(Parameter::data, false);
         if (shape.rank != Rank::none)
             list.insert(list.end(), {data, shape.rank == Rank::last ? last_rank(t) : data});

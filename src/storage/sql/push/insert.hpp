@@ -1,7 +1,6 @@
 // The INSERT statement that publishes jobs.
 #pragma once
 
-#include "model/table/shards.hpp"
 #include "storage/sql/table_sql.hpp"
 
 namespace rowq::detail::sql {
@@ -18,8 +17,7 @@ struct InsertShape {
     bool id = false;
     std::vector<std::string> columns = {}; // written last, each as a Parameter::data
     Rank rank = Rank::none;
-    bool per_job = false;           // each row has its own queue and options
-    std::vector<Shard> shards = {}; // where jobs without a partition key may go; empty: anywhere
+    bool per_job = false; // each row has its own queue and options
 
     // True for parameters that all rows of a multi-row insert share.
     [[nodiscard]] bool shares(Parameter parameter) const noexcept {

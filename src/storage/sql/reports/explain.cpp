@@ -30,7 +30,7 @@ Statement select_claim_columns(const TableSql& t) {
         "SELECT " + condition_as_flag(passes_filter(t)) + ", " + queue + ", " +
         column_if_present(t, Role::status) + ", " + column_if_present(t, Role::locked_until) +
         ", " + lock_and_partition_key(t) + ", " + column_if_present(t, Role::priority) + " FROM " +
-        t.name + where({t.in_shard, t.id + " = " + Parameter::id}) + " LIMIT 1");
+        t.name + where({t.id + " = " + Parameter::id}) + " LIMIT 1");
 }
 
 std::optional<Statement> select_mistyped_id(const TableSql& t) {

@@ -104,7 +104,7 @@ Statement select_jobs(
     return t.statement(
         "SELECT " + separated(columns, ", ") + " FROM " + t.name +
         where(
-            {t.in_shard, id_among(t, filter.ids.list()),
+            {id_among(t, filter.ids.list()),
              condition.empty() ? "" : "(" + condition + ") IS TRUE"}));
 }
 

@@ -335,7 +335,6 @@ Statement select_scan_queues(
             first + " GROUP BY " + columns + " ORDER BY " + columns + " LIMIT " +
             Sql::value(limit));
     const std::string lowest = " ORDER BY " + columns + " LIMIT 1)";
-    if (t.table.sharded()) return t.statement("(" + first + lowest);
     return t.statement(
         "WITH RECURSIVE rowq_queues(rowq_queue, rowq_number) AS (SELECT (" + first + lowest +
         ", 1 UNION ALL SELECT (" + select(queue + " > rowq_queue") + lowest +

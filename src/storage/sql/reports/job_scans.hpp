@@ -61,7 +61,7 @@ struct KeyRange {
     const TableSql& t, const JobScan& scan, const KeyRange& range, bool backwards = false);
 
 // Selects up to `limit` queues of a scan in order, with one index lookup each. Omits NULL. Starts
-// after the queue `after` unless that is NULL. Selects only the first on a table with shards.
+// after the queue `after` unless that is NULL.
 [[nodiscard]] Statement select_scan_queues(
     const TableSql& t, const JobScan& scan, const Value& after, std::int64_t limit);
 

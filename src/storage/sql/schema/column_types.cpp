@@ -171,7 +171,6 @@ std::string type_problem(const CatalogColumn& column, Role role) {
     case Role::order_by:
     case Role::queue:
     case Role::partition_key:
-    case Role::shard:
     case Role::unique_key:
     case Role::unique_slot:
     case Role::kind:

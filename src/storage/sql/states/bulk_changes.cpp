@@ -47,14 +47,11 @@ BulkStatements bulk_change(
     // The changes repeat the condition, because a row in another partition may have the same id.
     const Sql batch = where_in_bulk_batch(t, condition, key);
     const Sql check = "SELECT " + t.id + ", " + destination + " FROM " + t.hinted(key) + batch;
-    // Citus cannot lock rows in several shards. Tables with shards use leases, which `condition`
-    // tests, so the changes are safe without locks.
-    const auto locking = t.table.sharded() ? "" : t.lock_or_skip(effect);
     BulkStatements statements{
         find(""),
         find(t.id + " > " + Parameter::cursor_id),
         t.statement(check),
-        t.statement(check + locking),
+        t.statement(check + t.lock_or_skip(effect)),
         {}};
     for (const auto& change : changes) statements.change.push_back(t.statement(change + batch));
     return statements;
@@ -172,8 +169,10 @@ BulkStatements erase_statements(const JobView& view, const EraseQuery& query) {
     auto statements = deleting(is_deletable(view, {}, {}));
     statements.find = all.find;
     statements.find_after = all.find_after;
-    // Citus refuses the functions of a search in a DELETE. An id is unique there, so it names the job.
-    if (view.t.table.sharded()) statements.change = delete_statements(view, {}, {}).change;
+    // Citus refuses the functions of a search in a DELETE. The job is locked by then, so a unique id
+    // is enough to name it.
+    if (query.search && !view.t.catalog.ids_may_repeat)
+        statements.change = delete_statements(view, {}, {}).change;
     statements.changes_queued_jobs = true;
     return statements;
 }

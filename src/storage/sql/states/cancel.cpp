@@ -3,7 +3,6 @@
 #include "storage/sql/claims/predicates.hpp"
 #include "storage/sql/claims/settlement.hpp"
 #include "storage/sql/push/unique_keys.hpp"
-#include "storage/sql/shards.hpp"
 
 #include <algorithm>
 
@@ -11,16 +10,14 @@ namespace rowq::detail::sql {
 
 Statement cancel_claimed(const TableSql& t, CancelEffect effect) {
     const Sql attempt = effect == CancelEffect::mark_dead ? set_last_attempt(t) : Sql();
-    return t.statement(
-        separated({cancel_change(t, effect), attempt}, ", ") + where_claimed_row(for_one_shard(t)));
+    return t.statement(separated({cancel_change(t, effect), attempt}, ", ") + where_claimed_row(t));
 }
 
 CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
     const TableSql& t = view.t;
     const Sql filter = passes_filter(t); // IS TRUE keeps this a lookup by id
-    const Sql row = where(
-        {for_one_shard(t).in_shard, t.equals(Role::id, Parameter::id),
-         filter.empty() ? filter : filter + " IS TRUE"});
+    const Sql row =
+        where({t.equals(Role::id, Parameter::id), filter.empty() ? filter : filter + " IS TRUE"});
     const Sql unleased = has_no_active_lease(t);
     const Sql columns = separated(
         {t.id, job_state(view),

@@ -8,7 +8,7 @@ namespace rowq::detail::sql {
 // The change as the settlement of the worker that holds the job.
 [[nodiscard]] Statement cancel_claimed(const TableSql& t, CancelEffect effect);
 
-// Statements on the job Parameter::id, in Parameter::shard if the table has shards.
+// Statements on the job Parameter::id.
 struct CancelStatements {
     // Selects the job's id, its JobState, whether it has an active lease, its created_at, the
     // beginning of its payload and its queue.

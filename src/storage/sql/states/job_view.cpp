@@ -343,7 +343,6 @@ Sql id_among(const TableSql& t, std::span<const Id> ids) {
         return Sql(t.id + " IN (") + before + list + after + ")";
     }
     const auto* column = t.find(Role::id);
-    if (t.table.sharded()) return t.id + " = ANY(" + list + ")"; // Citus restricts subqueries
     const auto [before, after] =
         t.dialect.list_elements(column != nullptr ? column->type : "bigint");
     return t.id + " IN (" + before + list + after + ")";

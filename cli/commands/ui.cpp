@@ -24,6 +24,7 @@ struct UiCommand {
     std::string listen = "127.0.0.1:8642";
     std::optional<std::string> token_file;
     dashboard::DashboardOptions dashboard;
+    dashboard::RedactionOptions redaction;
     AdminOptions admin;
 };
 
@@ -59,13 +60,15 @@ std::string checked_path_prefix(std::string prefix) {
     return prefix;
 }
 
-// Fails early for a wrong file or table, but not for a server that is down.
-void open_if_reachable(dashboard::LazyAdmin& admin) try {
-    static_cast<void>(admin.get());
+// Opens the default table, to fail early for a wrong file or table. A server that is down is no
+// reason to fail, and neither is a problem with one of several tables.
+void open_if_reachable(dashboard::ServedTables& tables) try {
+    static_cast<void>(tables.find().admin.get());
 } catch (const Error& error) {
     const bool is_outage =
         error.code() == ErrorCode::connect || error.connection_lost() || error.retryable();
-    if (!is_outage || error.cause() == ErrorCause::file_not_found) throw;
+    const bool may_start = is_outage || tables.has_several();
+    if (!may_start || error.cause() == ErrorCause::file_not_found) throw;
     print_error(fmt::format("rowq: {}; starting anyway\n", on_one_line(error.what())));
 }
 
@@ -89,10 +92,10 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
             endpoint.address));
 
     limit_writes_after_stop_signal();
-    dashboard::LazyAdmin admin(globals, command.admin);
-    open_if_reachable(admin);
+    dashboard::ServedTables tables(globals, command.admin, command.redaction);
+    open_if_reachable(tables);
     const auto& stop_requested = catch_stop_signals();
-    dashboard::Dashboard site(admin, options);
+    dashboard::Dashboard site(tables, options);
     const http::Server server(
         endpoint, [&site](const http::Request& request) { return site.handle(request); });
     const auto url =
@@ -125,7 +128,7 @@ void add_ui(CLI::App& app, const GlobalOptions& globals) {
         "--token-file", command->token_file,
         "A file with the token that clients must send. Default: ROWQ_UI_TOKEN, or none");
     ui->add_flag("--read-only", access.read_only, "Refuse every change");
-    auto& redaction = command->dashboard.redaction;
+    auto& redaction = command->redaction;
     auto* redact =
         ui->add_option(
               "--redact", redaction.fields,

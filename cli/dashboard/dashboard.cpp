@@ -77,13 +77,14 @@ http::Response asset_response(std::string_view name, const http::Request& reques
 
 } // namespace
 
-Dashboard::Dashboard(LazyAdmin& admin, DashboardOptions options)
-    : admin_(admin), options_(std::move(options)) {}
+Dashboard::Dashboard(ServedTables& tables, DashboardOptions options)
+    : tables_(tables), options_(std::move(options)) {}
 
 http::Response Dashboard::handle(const http::Request& request) {
     // A database quotes values in its errors, such as that of a duplicate key.
     const auto failure_response = [&](const ApiError& error) {
-        if (error.status == 400 || !redaction_.hides_errors()) return api_error_response(error);
+        const bool hides_errors = tables_.find().redaction.hides_errors(); // alike for all tables
+        if (error.status == 400 || !hides_errors) return api_error_response(error);
         return api_error_response(
             {error.status, error.code, "the error is redacted: to see it, use the rowq command"});
     };
@@ -113,11 +114,16 @@ http::Response Dashboard::route(const http::Request& request) {
         throw ApiError(404, "not_found", fmt::format("the dashboard is at {}/", prefix));
 
     const auto path = request.path.substr(prefix.size());
-    if (std::find(page_paths.begin(), page_paths.end(), path) != page_paths.end())
-        return asset_response("index.html", request);
+    const auto table = request.parameter("table");
+    if (std::find(page_paths.begin(), page_paths.end(), path) != page_paths.end()) {
+        auto page = asset_response("index.html", request);
+        if (table && !tables_.contains(*table)) page.status = 404; // the page offers the choices
+        return page;
+    }
     if (path == "/metrics" && request.method == "GET")
         return {
-            .content_type = std::string(MetricsExporter::content_type), .body = admin_.metrics()};
+            .content_type = std::string(MetricsExporter::content_type),
+            .body = tables_.find(table).admin.metrics()};
     if (path == "/api/openapi.json") return asset_response("openapi.json", request);
     if (const std::string_view folder = "/assets/"; path.starts_with(folder))
         return asset_response(path.substr(folder.size()), request);
@@ -125,32 +131,42 @@ http::Response Dashboard::route(const http::Request& request) {
 
     options_.access.check_api_call(request);
     const auto call = api_.parse(path.substr(path.find('/', 1)), request);
+    if (call.operation == "listTables")
+        return json_response(
+            200, json_text({{"tables", tables_.names()}, {"default", tables_.find().name}}));
     return json_response(200, request.method == "GET" ? read(call, request) : change(call));
 }
 
 std::string Dashboard::read(const OpenApi::Call& call, const http::Request& request) {
+    auto& table = tables_.find(call.table);
     const bool refresh = request.header("cache-control") == "no-cache";
-    return cache_.get(call.operation + json_text(call.arguments), refresh, [&] {
-        auto result = run_operation(call.operation, admin_, call.arguments, redaction_);
+    return table.cache.get(call.operation + json_text(call.arguments), refresh, [&] {
+        auto result = run_operation(call.operation, table.admin, call.arguments, table.redaction);
         if (call.operation == "getInfo") {
             result["read_only"] = options_.access.read_only;
-            result["redacts"] = redaction_.is_on();
-            result["hides_errors"] = redaction_.hides_errors();
+            result["redacts"] = table.redaction.is_on();
+            result["hides_errors"] = table.redaction.hides_errors();
         }
         return json_text(result);
     });
 }
 
 std::string Dashboard::change(const OpenApi::Call& call) {
+    // Ids repeat across tables, so a forgotten parameter would change the wrong jobs.
+    if (!call.table && tables_.has_several())
+        throw invalid_request("the dashboard has several tables: add ?table=NAME to the URL");
+    auto& table = tables_.find(call.table);
     const auto run = [&] {
-        return json_text(run_operation(call.operation, admin_, call.arguments, redaction_));
+        return json_text(
+            run_operation(call.operation, table.admin, call.arguments, table.redaction));
     };
     if (call.arguments.value("dry_run", false)) return run();
     const auto finish = [&](const std::string& outcome) {
-        cache_.clear();
+        table.cache.clear();
         if (!options_.logs_changes) return;
         const auto arguments = shortened(json_text(call.arguments, true), 1000);
-        print_error(fmt::format("rowq: {} {}: {}\n", call.operation, arguments, outcome));
+        print_error(
+            fmt::format("rowq: {}: {} {}: {}\n", table.name, call.operation, arguments, outcome));
     };
     try {
         auto result = run();

@@ -2,10 +2,8 @@
 #pragma once
 
 #include "dashboard/access_policy.hpp"
-#include "dashboard/lazy_admin.hpp"
 #include "dashboard/openapi.hpp"
-#include "dashboard/redaction.hpp"
-#include "dashboard/result_cache.hpp"
+#include "dashboard/served_tables.hpp"
 #include "http/server.hpp"
 
 #include <string>
@@ -14,7 +12,6 @@ namespace rowq::cli::dashboard {
 
 struct DashboardOptions {
     AccessPolicy access = {};
-    RedactionOptions redaction = {};
     std::string path_prefix = {}; // empty, or like "/rowq" without a trailing slash
     bool logs_changes = true;     // on standard error
 };
@@ -22,8 +19,8 @@ struct DashboardOptions {
 // Thread safe.
 class Dashboard {
 public:
-    // `admin` must outlive the dashboard.
-    Dashboard(LazyAdmin& admin, DashboardOptions options);
+    // `tables` must outlive the dashboard.
+    Dashboard(ServedTables& tables, DashboardOptions options);
 
     // Reports every failure as a response.
     [[nodiscard]] http::Response handle(const http::Request& request);
@@ -33,11 +30,9 @@ private:
     [[nodiscard]] std::string read(const OpenApi::Call& call, const http::Request& request);
     [[nodiscard]] std::string change(const OpenApi::Call& call);
 
-    LazyAdmin& admin_;
+    ServedTables& tables_;
     const DashboardOptions options_;
     const OpenApi api_;
-    Redaction redaction_{options_.redaction};
-    ResultCache cache_;
 };
 
 } // namespace rowq::cli::dashboard

@@ -1,18 +1,29 @@
 #include "dashboard/lazy_admin.hpp"
 
-#include "connection_options.hpp"
+#include "dashboard/api_error.hpp"
 #include "table_lookup.hpp"
 
 #include <utility>
 
 namespace rowq::cli::dashboard {
 
-LazyAdmin::LazyAdmin(const GlobalOptions& globals, AdminOptions options)
-    : broker_(
-          without_file_creation(globals.db),
-          broker_options(globals).pool_size(4).connect_timeout(std::chrono::seconds(5))),
-      options_(std::move(options)),
-      globals_(globals) {}
+LazyAdmin::Permit::Permit(LazyAdmin& admin) : admin_(admin) {
+    std::unique_lock lock(admin_.mutex_);
+    const auto is_free = [&] { return admin_.permits_in_use_ < max_operations; };
+    if (!admin_.permit_returned_.wait_for(lock, std::chrono::seconds(30), is_free))
+        throw ApiError(
+            503, "unavailable", "earlier queries on this table have not ended; try again later");
+    ++admin_.permits_in_use_;
+}
+
+LazyAdmin::Permit::~Permit() {
+    const std::lock_guard lock(admin_.mutex_);
+    --admin_.permits_in_use_;
+    admin_.permit_returned_.notify_one();
+}
+
+LazyAdmin::LazyAdmin(Broker& broker, const GlobalOptions& globals, AdminOptions options)
+    : broker_(broker), options_(std::move(options)), globals_(globals) {}
 
 Admin LazyAdmin::get() {
     const auto asked_at = std::chrono::steady_clock::now();

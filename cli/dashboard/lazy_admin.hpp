@@ -8,6 +8,8 @@
 #include <rowq/metrics.hpp>
 
 #include <chrono>
+#include <condition_variable>
+#include <cstddef>
 #include <exception>
 #include <mutex>
 #include <optional>
@@ -17,8 +19,24 @@ namespace rowq::cli::dashboard {
 // Describing the table may need the database, so that happens on first use. Thread safe.
 class LazyAdmin {
 public:
-    // Does not connect. Throws for a malformed connection URL.
-    LazyAdmin(const GlobalOptions& globals, AdminOptions options);
+    static constexpr std::size_t max_operations = 4;
+
+    // The right to run one operation on the table. Only `max_operations` exist at a time, so that
+    // a table whose queries hang cannot take all the connections that it shares with others.
+    class Permit {
+    public:
+        // Waits for a permit. Throws ApiError if that takes too long.
+        explicit Permit(LazyAdmin& admin);
+        ~Permit();
+        Permit(const Permit&) = delete;
+        Permit& operator=(const Permit&) = delete;
+
+    private:
+        LazyAdmin& admin_;
+    };
+
+    // Does not connect. `broker` must outlive this object.
+    LazyAdmin(Broker& broker, const GlobalOptions& globals, AdminOptions options);
 
     // Throws like describe(), until one call has succeeded.
     [[nodiscard]] Admin get();
@@ -28,7 +46,7 @@ public:
     [[nodiscard]] std::string metrics();
 
 private:
-    Broker broker_;
+    Broker& broker_;
     const AdminOptions options_;
     MetricsExporter exporter_; // watches the table once `admin_` is set
     std::mutex mutex_;         // guards the members below, and the caches in `globals_`
@@ -36,6 +54,8 @@ private:
     std::optional<Admin> admin_;
     std::exception_ptr failure_;
     std::chrono::steady_clock::time_point failed_at_;
+    std::size_t permits_in_use_ = 0;
+    std::condition_variable permit_returned_;
 };
 
 } // namespace rowq::cli::dashboard

@@ -35,8 +35,11 @@ OpenApi::Call OpenApi::parse(const std::string& path, const http::Request& reque
         throw ApiError(405, "invalid_request", is_post ? "use POST" : "use GET");
     const auto& operation = paths.at(path).front();
     auto arguments = read_query(operation, request);
+    arguments.erase("table");
     if (is_post) arguments = read_body(operation, request);
-    return {operation.at("operationId").get<std::string>(), std::move(arguments)};
+    return {
+        operation.at("operationId").get<std::string>(), std::move(arguments),
+        request.parameter("table")};
 }
 
 const json& OpenApi::resolve(const json& node) const {
@@ -59,6 +62,8 @@ json OpenApi::read_query(const json& operation, const http::Request& request) co
         validate(arguments[name], schema, name);
     }
     for (const auto& field : request.query) {
+        if (field.first == "table" && field.second != request.parameter("table"))
+            throw invalid_request("the request names several tables: name one");
         if (!arguments.contains(field.first))
             throw invalid_request(fmt::format("there is no parameter \"{}\"", field.first));
     }

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <optional>
 #include <string>
 
 namespace rowq::cli::dashboard {
@@ -13,8 +14,9 @@ namespace rowq::cli::dashboard {
 class OpenApi {
 public:
     struct Call {
-        std::string operation;    // the `operationId`
-        nlohmann::json arguments; // an object: the query parameters or the body
+        std::string operation;            // the `operationId`
+        nlohmann::json arguments;         // an object: the other query parameters, or the body
+        std::optional<std::string> table; // the query parameter of that name
     };
 
     OpenApi();

@@ -419,6 +419,7 @@ json run_operation(std::string_view id, LazyAdmin& source, json arguments, Redac
         {"runSchedule", run_schedule}};
     redaction.admit(arguments);
     const Admin admin = source.get();
+    const LazyAdmin::Permit permit(source);
     if (id == "pushJobAgain") return to_api(source.push_again(id_of(arguments)));
     if (id == "listRuns") return list_runs(admin, arguments, redaction);
     if (id == "listJobs") return list_jobs(admin, arguments, redaction);

@@ -411,6 +411,78 @@ const scenarios = {
         await button('Delete job').click();
         await heading('No jobs');
     },
+
+    async 'each tab stays on the table that was chosen in it'() {
+        await page.goto(home);
+        await heading('Queues');
+        assert.equal(await page.getByRole('combobox', { name: 'Table' }).count(), 0);
+        assert.equal(page.url(), home);
+
+        const db = ['--db', 'sqlite:tenants.db'];
+        for (const table of ['acme_jobs', 'globex_jobs']) {
+            rowq(['init', ...db, '--table', table]);
+            rowq(['push', ...db, '--table', table, '--kind', 'mail', `for ${table}`]);
+        }
+        const config = writeFile('tenants.toml', ['acme_jobs', 'globex_jobs', 'missing_jobs']
+            .map((table) => `[[route]]\nname = "${table}"\ntable = "${table}"\n`).join(''));
+        const start = await startDashboard([...db, '--config', config, '--path-prefix', '/ops']);
+        const switcher = page.getByRole('combobox', { name: 'Table' });
+        const choose = async (table) => {
+            await switcher.selectOption(table);
+            await page.waitForURL((url) => url.searchParams.get('table') === table);
+        };
+        const expectLinksTo = async (table) => {
+            const links = await page.locator('header a, main a').evaluateAll((all) =>
+                all.map(({ href }) => href));
+            assert.deepEqual(links.filter((href) => !href.includes(`table=${table}`)), []);
+        };
+
+        await page.goto(`${start}job?id=1`);
+        await see('for acme_jobs');
+        assert.equal(page.url(), `${start}job?id=1&table=acme_jobs`);
+        await choose('globex_jobs');
+        await see('for globex_jobs');
+        assert.equal(page.url(), `${start}jobs?table=globex_jobs`);
+        await page.goBack();
+        await see('for acme_jobs');
+        assert.equal(await switcher.inputValue(), 'acme_jobs');
+        await page.goForward();
+        await see('for globex_jobs');
+        for (const name of ['History', 'Job groups', 'Errors', 'Schedules', 'Workers', 'Queues']) {
+            await openSection(name);
+            await expectLinksTo('globex_jobs');
+        }
+        assert.equal(await page.locator('.top-bar [aria-current=page]').textContent(), 'Queues');
+        await audit(page, 'tables');
+        for (const path of ['job?id=9', 'job-group?name=x', 'jobs?search=x', 'history?search=x',
+            './?queue=default']) {
+            await page.goto(`${start}${path}&table=globex_jobs`);
+            await page.locator('h1').waitFor();
+            await expectLinksTo('globex_jobs');
+        }
+        await openJob('1');
+        await page.reload();
+        await see('for globex_jobs');
+
+        const otherTab = await openPage(browser);
+        await otherTab.goto(`${start}job?id=1&table=acme_jobs`);
+        await otherTab.getByText('for acme_jobs').first().waitFor();
+        await button('Delete').click();
+        await button('Delete job').click();
+        await heading('No jobs');
+        assert.equal(page.url(), `${start}jobs?table=globex_jobs`);
+        assert.equal(jobs(...db, '--table', 'acme_jobs').length, 1);
+        await otherTab.close();
+
+        await choose('missing_jobs');
+        await see('there is no table missing_jobs');
+        await page.goto(`${start}jobs?table=typo`);
+        await see('acme_jobs, globex_jobs, missing_jobs');
+        await audit(page, 'unknown-table');
+        await choose('acme_jobs');
+        await see('for acme_jobs');
+        page.problems = page.problems.filter((problem) => !/status of 40[49]/.test(problem));
+    },
 };
 
 await test('dashboard', async (suite) => {

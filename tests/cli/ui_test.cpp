@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <future>
 #include <set>
 
 namespace rowq::test { namespace {
@@ -23,6 +24,13 @@ protected:
         ASSERT_TRUE(eventually_says("url", 1));
         const auto url = lines("url").at(0);
         port = static_cast<std::uint16_t>(std::stoi(url.substr(url.rfind(':') + 1)));
+    }
+
+    // Writes rowq.toml, which names these tables and starts with `head`.
+    void configure(const std::vector<std::string>& tables, std::string head = "") {
+        for (const auto& table : tables)
+            head += "\n[[route]]\nname = '" + table + "'\ntable = '" + table + "'\n";
+        folder.write("rowq.toml", head);
     }
 
     // `request` is like "GET /jobs". Each of `headers` ends with CRLF.
@@ -108,6 +116,7 @@ TEST_P(Ui, every_operation_works_as_documented) {
     serve();
 
     EXPECT_EQ(get("/info").at("read_only"), false);
+    EXPECT_EQ(get("/tables").at("tables"), Json::array({"rowq_jobs"}));
     EXPECT_EQ(get("/queues").at("queues").size(), 3U);
     EXPECT_EQ(get("/activity?minutes=5").at("minutes").size(), 5U);
     EXPECT_FALSE(get("/doctor").at("checks").empty());
@@ -449,6 +458,121 @@ TEST_P(Ui, serves_the_backlog_without_a_worker) {
         return text.find(R"(queue="default",state="due"} 1)") != std::string::npos;
     })) << text;
     EXPECT_EQ(text.find("rowq_ready"), std::string::npos); // it would be 0, and raise an alert
+}
+
+TEST_P(Ui, each_request_goes_to_the_table_that_it_names) {
+    shell("rowq init --table mail && rowq push --table mail m && rowq push r");
+    configure({"rowq_jobs", "mail", "absent"});
+    serve("--config rowq.toml");
+    EXPECT_EQ(
+        get("/tables").dump(), R"({"default":"rowq_jobs","tables":["absent","mail","rowq_jobs"]})");
+    EXPECT_EQ(get("/queues?table=absent", 409).at("code"), "schema");
+
+    // These accept shared results.
+    const auto payload = [&](const std::string& query) {
+        return Json::parse(send("GET /api/job?id=1" + query).body).value("payload", "");
+    };
+    EXPECT_EQ(payload("&table=mail"), "m");
+    EXPECT_EQ(payload("&table=rowq_jobs"), "r");
+    EXPECT_EQ(payload(""), "r");
+    EXPECT_NE(send("GET /metrics?table=mail").body.find(R"(table="mail")"), std::string::npos);
+    EXPECT_EQ(send("GET /metrics").body.find(R"(table="mail")"), std::string::npos);
+
+    post("/job/delete", R"({"id": "1"})", 400);
+    post("/job/delete?table=mail&table=rowq_jobs", R"({"id": "1"})", 400);
+    post("/job/delete?table=mail", R"({"id": "1"})");
+    EXPECT_EQ(payload("&table=mail"), "");
+    EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 1);
+    post("/pause?table=mail", "{}");
+    EXPECT_EQ(get("/queues?table=mail").at("paused"), true);
+    EXPECT_EQ(get("/queues?table=rowq_jobs").at("paused"), false);
+    shell("rowq init --table absent");
+    get("/queues?table=absent");
+
+    ui->signal(SIGTERM);
+    EXPECT_NE(ui->wait().err.find(R"(mail: deleteJob {"id":"1"})"), std::string::npos);
+}
+
+TEST_P(UiAccess, serves_only_the_tables_of_the_file_or_the_one_of_the_command_line) {
+    shell("rowq init --table b");
+    configure(
+        {"b"}, "[[table]]\nname = 'c'\nid = 'id'\n[[subscription]]\ntable = 'a'\nqueue = 'q'");
+    serve("--config rowq.toml"); // although the default table is missing
+    EXPECT_EQ(get("/tables").dump(), R"({"default":"a","tables":["a","b","c"]})");
+    const auto refusal = get("/queues?table=rowq_jobs", 404);
+    EXPECT_EQ(refusal.value("code", ""), "unknown_table");
+    EXPECT_NE(refusal.value("message", "").find("a, b, c"), std::string::npos) << refusal;
+    for (const std::string path : {"/", "/jobs", "/metrics"}) {
+        EXPECT_EQ(send("GET " + path + "?table=b").status, 200) << path;
+        EXPECT_EQ(send("GET " + path + "?table=rowq_jobs").status, 404) << path;
+    }
+    for (const auto& [path, methods] : document.at("paths").items()) {
+        if (path == "/tables") continue;
+        EXPECT_EQ(
+            methods.front().at("parameters").at(0).value("$ref", ""),
+            "#/components/parameters/table")
+            << path;
+    }
+    post("/pause?table=rowq_jobs", "{}", 404);
+    post("/pause?table=", "{}", 404);
+
+    serve("--config rowq.toml --table b");
+    EXPECT_EQ(get("/tables").dump(), R"({"default":"b","tables":["b"]})");
+    get("/queues?table=a", 404);
+    post("/pause", "{}");
+}
+
+TEST_P(UiAccess, access_and_redaction_hold_for_every_table) {
+    shell(
+        R"(rowq init --table b && yes '{"pin":"hunter2"}' | head -2 | rowq push --lines --table b)");
+    configure({"rowq_jobs", "b"});
+    serve("--config rowq.toml --redact pin --read-only");
+    const auto page = get("/jobs?table=b&limit=1");
+    EXPECT_EQ(page.dump().find("hunter2"), std::string::npos);
+    const auto next = "/jobs?cursor=" + page.at("next_cursor").get<std::string>();
+    get(next + "&table=b");
+    get(next + "&table=rowq_jobs", 400);
+    post("/pause?table=b", "{}", 403);
+
+    serve("--config rowq.toml", "ROWQ_UI_TOKEN=0123456789abcdef");
+    for (const std::string target : {"/api/tables", "/api/info?table=x", "/?table=x"})
+        EXPECT_EQ(send("GET " + target).status, 401) << target;
+}
+
+using UiSchemas = Ui;
+ROWQ_CASES(UiSchemas, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(UiSchemas, tables_share_connections_and_a_blocked_one_leaves_some_to_the_others) {
+    std::vector<std::string> tables;
+    for (int i = 0; i < 8; ++i) {
+        session().run("CREATE SCHEMA tenant_" + std::to_string(i));
+        tables.push_back("tenant_" + std::to_string(i) + ".jobs");
+        shell("rowq init --table " + tables.back());
+    }
+    configure(tables);
+    serve("--config rowq.toml");
+    for (const auto& table : tables) EXPECT_EQ(get("/info?table=" + table).at("table"), table);
+    const auto sessions = [&](const std::string& condition) {
+        return session().number(
+            "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND " +
+            condition);
+    };
+    EXPECT_TRUE(eventually([&] { return sessions("pid <> pg_backend_pid()") <= 2; }));
+
+    std::vector<std::future<HttpReply>> blocked;
+    const auto locker = another_session();
+    locker->run("BEGIN; LOCK TABLE tenant_0.jobs");
+    for (int id = 0; id < 16; ++id)
+        blocked.push_back(std::async(std::launch::async, [this, id] {
+            return send("GET /api/job?table=tenant_0.jobs&id=" + std::to_string(id));
+        }));
+    ASSERT_TRUE(eventually([&] { return sessions("wait_event_type = 'Lock'") >= 4; }));
+    get("/queues?table=tenant_1.jobs");
+    EXPECT_EQ(sessions("wait_event_type = 'Lock'"), 4);
+    locker->run("ROLLBACK");
+    for (auto& reply : blocked) EXPECT_EQ(reply.get().status, 404);
 }
 
 }} // namespace rowq::test

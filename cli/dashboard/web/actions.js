@@ -215,7 +215,7 @@ export function jobButtons(info, { id, state, wait_mark_column: isWaiting }) {
         if (!(await confirm(`${label}?`, content, label, 'danger'))) return;
         const { result } = await post(`job/${operation}`, { id });
         toast(...stopMessages[result]);
-        if (result === 'deleted') navigate('jobs');
+        if (result === 'deleted') navigate(url('jobs'));
     };
     const cancelEffect = info.has_dead_state
         ? 'It will not run, unless you redrive it later.'

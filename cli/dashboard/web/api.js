@@ -8,9 +8,21 @@ export class ApiError extends Error {
     }
 }
 
-/** Returns a relative URL. Parameters that are null or undefined are left out. */
+// A document stays on one table, and the switcher loads a new document. So a dialog, a selection or
+// a late response can never apply to another table. Null if the only table is not named.
+let table = new URLSearchParams(location.search).get('table');
+
+/** Returns the tables that the server offers, and the one that this document shows. */
+export async function loadTables() {
+    const { tables, default: fallback } = await request('tables');
+    if (tables.length > 1) table ??= fallback;
+    return { tables, table };
+}
+
+/** Returns a relative URL that keeps the table. Null and undefined parameters are left out. */
 export function url(path, parameters = {}) {
-    const given = Object.entries(parameters).filter(([, value]) => (value ?? null) !== null);
+    const given = Object.entries({ table, ...parameters })
+        .filter(([, value]) => (value ?? null) !== null);
     return given.length > 0 ? `${path}?${new URLSearchParams(given)}` : path;
 }
 
@@ -43,7 +55,7 @@ export const nullIf = (code) => (error) => {
 };
 
 export function post(path, body) {
-    return request(path, {
+    return request(url(path), {
         method: 'POST',
         headers: { 'Content-Type': 'application/json' },
         body: JSON.stringify(body, (_, value) => value ?? undefined),

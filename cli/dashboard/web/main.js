@@ -9,7 +9,7 @@ import { badge, notice } from './components.js';
 import { h, patchChildren } from './dom.js';
 import { setDatabaseTime } from './format.js';
 import { listenForShortcuts } from './keyboard.js';
-import { currentPage, interceptLinks, navigate } from './navigation.js';
+import { currentPage, currentSection, interceptLinks, navigate } from './navigation.js';
 import * as doctor from './pages/doctor.js';
 import * as errors from './pages/errors.js';
 import * as jobGroup from './pages/job_group.js';
@@ -22,6 +22,7 @@ import * as queues from './pages/queues.js';
 import * as schedules from './pages/schedules.js';
 import * as workers from './pages/workers.js';
 import { showProgress } from './search.js';
+import { setUpTableSwitcher } from './table_switcher.js';
 import { centreGraph } from './workflow.js';
 
 const pages =
@@ -83,6 +84,7 @@ function showOutage(error, willRetry) {
     const title = {
         unreachable: 'The dashboard server does not answer',
         unavailable: 'The database is unavailable',
+        unknown_table: 'There is no such table',
     }[error.code] ?? 'This page could not be loaded';
     patchChildren(outage, h('div', notice('bad', h('div',
         h(hasData ? 'strong' : 'h1', title),
@@ -102,6 +104,7 @@ async function update({ isPoll = false } = {}) {
     main.classList.toggle('loading', !isPoll);
     if (!isPoll) infoExpires = 0;
     try {
+        await setUpTableSwitcher();
         if (page.needsInfo === false) refreshInfo().catch(() => {});
         else await refreshInfo();
         const context = {
@@ -122,7 +125,7 @@ async function update({ isPoll = false } = {}) {
         if (thisUpdate !== latestUpdate) return;
         if (!(error instanceof api.ApiError)) console.error(error);
         failed = true;
-        repeats = error.code !== 'invalid_request';
+        repeats = !['invalid_request', 'unknown_table'].includes(error.code);
         infoExpires = 0;
         showOutage(error, repeats);
     }
@@ -145,10 +148,9 @@ function showStatus(failed) {
 }
 
 function openPage() {
-    const sections = { '': './', job: 'jobs', 'job-group': 'job-groups', kind: 'history' };
-    const section = sections[currentPage()] ?? currentPage();
     for (const link of document.querySelectorAll('.top-bar nav a')) {
-        link.setAttribute('aria-current', link.getAttribute('href') === section && 'page');
+        const [path] = link.getAttribute('href').split('?');
+        link.setAttribute('aria-current', path === currentSection() && 'page');
     }
     update();
 }

@@ -8,6 +8,11 @@ const nameOf = (path) => path.slice(path.lastIndexOf('/') + 1);
 
 export const currentPage = () => nameOf(location.pathname);
 
+const sections = { '': './', job: 'jobs', 'job-group': 'job-groups', kind: 'history' };
+
+/** Returns the path of the link in the top bar to which the current page belongs. */
+export const currentSection = () => sections[currentPage()] ?? currentPage();
+
 export function navigate(href) {
     const isSame = new URL(href, location.href).href === location.href;
     history[isSame ? 'replaceState' : 'pushState'](null, '', href);

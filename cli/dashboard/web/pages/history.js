@@ -97,7 +97,7 @@ export function render(data, { query, info }) {
         : emptyState(isFiltered ? 'No run matches' : 'No runs', extent);
     return [
         pageHeader('History',
-            isFiltered && h('a.button', { href: 'history' }, 'Clear the filters'),
+            isFiltered && h('a.button', { href: url('history') }, 'Clear the filters'),
             chartsButton(filter, info), dayTabs(filter)),
         filterForm(filter, page.runs, info),
         filter.job !== null && notice('neutral', h('span.name', `Runs of job ${filter.job}`)),

@@ -3,7 +3,7 @@ import {
     cancelWithChildrenButton, jobButtons, pushAgainButton, redriveFromStepButton,
     removeFromGroupButton,
 } from '../actions.js';
-import { nullIf } from '../api.js';
+import { nullIf, url } from '../api.js';
 import {
     card, emptyState, evidence, facts, jobLink, kindLink, pageHeader, queueLink, redactionNote,
     stateBadge, textBlock, time,
@@ -105,7 +105,7 @@ export function render({ job, explanation, workflow, past, settings }, { query, 
                 settings
                     ? historyExtent(past.oldest, settings)
                     : `It may have finished, but the history is unavailable: ${past.error} `,
-                h('a', { href: 'jobs' }, 'List all jobs')),
+                h('a', { href: url('jobs') }, 'List all jobs')),
         ];
     }
     return [

@@ -1,6 +1,6 @@
 // One job group: its progress, its callbacks and some of its members.
 import { cancelGroupButton } from '../actions.js';
-import { nullIf } from '../api.js';
+import { nullIf, url } from '../api.js';
 import { card, emptyState, pageHeader, stateBadge } from '../components.js';
 import { h } from '../dom.js';
 import { number } from '../format.js';
@@ -15,7 +15,7 @@ export function render(group, { query, info }) {
         return [
             pageHeader(title),
             emptyState('There is no such group', 'A group expires a day after it is complete. ',
-                h('a', { href: 'job-groups' }, 'List all job groups')),
+                h('a', { href: url('job-groups') }, 'List all job groups')),
         ];
     }
     const tile = ([name, label]) =>

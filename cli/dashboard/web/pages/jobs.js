@@ -110,7 +110,7 @@ function noJobs(filter, page, query, info) {
         return emptyState('No jobs', 'Add one with ', h('code', "rowq push 'hello'"), '.', finished);
     }
     return emptyState('No job matches',
-        h('a', { href: 'jobs' }, 'Clear the filters'), '.', finished);
+        h('a', { href: url('jobs') }, 'Clear the filters'), '.', finished);
 }
 
 export function render({ page, stats }, { query, info }) {

@@ -121,7 +121,7 @@ function runStatsTable({ run_stats: all, error }, activity, info) {
     const rows = withQueueTotals(all);
     if (rows.length === 0) {
         return activity.minutes.slice(1).some(({ succeeded }) => succeeded > 0) &&
-            h('p.note', 'Run times come from ', h('a', { href: 'history' }, 'the history'),
+            h('p.note', 'Run times come from ', h('a', { href: url('history') }, 'the history'),
                 ', which has no run of this period.');
     }
     const kindName = (row) => {
@@ -182,7 +182,7 @@ export function render({ stats, activity, limits, runs }, { query, info }) {
             addLimitButton(info, queue),
             queue === null
                 ? pauseButton(info, null, stats.paused)
-                : h('a.button', { href: './' }, 'All queues')),
+                : h('a.button', { href: url('./') }, 'All queues')),
         stats.paused && notice('warning', 'The whole table is paused. No worker starts a job.'),
         tiles(queues, queue, info),
         activity

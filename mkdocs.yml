@@ -107,6 +107,7 @@ nav:
           - docs/guides/operations/tracing.md
           - docs/guides/operations/retention.md
           - docs/guides/operations/bench.md
+          - docs/guides/operations/scale-out.md
           - docs/guides/operations/upgrade.md
   - Explanations:
       - docs/guarantees.md

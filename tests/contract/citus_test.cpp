@@ -23,6 +23,25 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
+// On Citus, two tables can lie on different nodes. This test needs only PostgreSQL.
+using SeveralTables = QueueTest;
+ROWQ_CASES(SeveralTables, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(SeveralTables, share_no_transaction_of_settlements) {
+    create_table(database(), "other");
+    Broker broker = this->broker();
+    for (const char* name : {"jobs", "other"}) {
+        insert_range(session(), 1, 500, name);
+        const auto table = describe(strategy(), {.processed_at = true}, name);
+        broker.subscribe(table, "q", [](const std::string&) {}).workers(4).drain();
+    }
+    broker.run();
+    EXPECT_EQ(recorder->settled(Outcome::Type::ack), 1'000U);
+    EXPECT_EQ(count("CAST(xmin AS text) IN (SELECT CAST(xmin AS text) FROM other)"), 0);
+}
+
 class Citus : public QueueTest {
 protected:
     using Text = const std::string&;
@@ -82,8 +101,8 @@ TEST_P(Citus, refuses_locks_order_by_queue_and_other_layouts) {
     expect_words(start_refusal(jobs({.order = Ordering::queue}), url), "the same key");
 
     const auto name = "public." + session().one("SELECT current_schema");
-    for (const std::string call :
-         {"", "create_distributed_table('" + name + "', 'id', shard_count => 2)",
+    for (const std::string& call :
+         {std::string(), "create_distributed_table('" + name + "', 'id', shard_count => 2)",
           "create_distributed_table('" + name + "', NULL)",
           "create_reference_table('" + name + "')"}) {
         session().run(

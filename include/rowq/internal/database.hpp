@@ -17,7 +17,7 @@ class Broker;
 struct DatabaseInfo {
     /// The client library that a URL's scheme selects.
     enum class Driver : std::uint8_t {
-        postgres, ///< PostgreSQL and compatible servers
+        postgres, ///< PostgreSQL
         mysql,    ///< MySQL and MariaDB
         sqlite,   ///< SQLite
     };

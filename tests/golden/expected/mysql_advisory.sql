@@ -393,7 +393,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id AND NOT (COALESCE(`attempt`, 1) + 0
     BETWEEN 25 AND 25);
 
--- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
+-- claim -> lock, id, attempt, json column, headers, priority, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id AND ROW_COUNT() = 1;
@@ -438,7 +438,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id AND NOT (COALESCE(`attempt`, 1) + 0
     BETWEEN 25 AND 25);
 
--- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
+-- claim -> lock, id, attempt, json column, headers, priority, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id AND ROW_COUNT() = 1;
@@ -479,7 +479,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
+-- claim -> lock, id, attempt, json column, headers, priority, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1)
     AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
@@ -612,7 +612,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, partition key, awaited, payload, version, lease expired
+-- claim -> lock, id, attempt, json column, partition key, priority, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
     rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
@@ -654,7 +654,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, partition key, awaited, payload, version, lease expired
+-- claim -> lock, id, attempt, json column, partition key, priority, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
     rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
@@ -694,7 +694,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, json column, partition key, awaited, payload, version, lease expired
+-- claim -> lock, id, attempt, json column, partition key, priority, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after`
     FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
@@ -778,7 +778,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
+-- claim -> lock, id, attempt, json column, headers, priority, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
@@ -820,7 +820,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
+-- claim -> lock, id, attempt, json column, headers, priority, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
@@ -859,7 +859,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
     LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, json column, headers, awaited, payload, version, lease expired
+-- claim -> lock, id, attempt, json column, headers, priority, payload, version, lease expired
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1)
     AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;

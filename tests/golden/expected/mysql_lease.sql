@@ -334,7 +334,7 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, awaited, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, priority, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `priority` + 0, `payload` FROM `jobs` WHERE
     `id` IN (?1...) AND `locked_until` = ?2;
 
@@ -444,7 +444,7 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, queue, awaited, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, queue, priority, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `queue`, `priority` + 0, `payload` FROM `jobs`
     WHERE `id` IN (?1...) AND `locked_until` = ?2;
 
@@ -596,7 +596,7 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, awaited, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, priority, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `priority` + 0, `payload` FROM `jobs` WHERE
     `id` IN (?1...) AND `locked_until` = ?2;
 
@@ -774,7 +774,7 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, partition key, awaited, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, partition key, priority, payload
 SELECT `id`, `attempt` - 1, `retry_after`, CAST(`account` AS char), `priority` + 0, `payload` FROM
     `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
 
@@ -886,7 +886,7 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, partition key, awaited, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, partition key, priority, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `account`, `priority` + 0, `payload` FROM `jobs` WHERE
     `id` IN (?1...) AND `locked_until` = ?2;
 
@@ -1032,7 +1032,7 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, awaited, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, priority, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `priority` + 0, `payload` FROM `jobs` WHERE
     `id` IN (?1...) AND `locked_until` = ?2;
 

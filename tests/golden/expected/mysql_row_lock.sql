@@ -158,7 +158,7 @@ SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
     HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
     COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
 
--- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, awaited, payload, version, lease expired
+-- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, priority, payload, version, lease expired
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
     `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority`
@@ -222,7 +222,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, queue, awaited, payload, version, lease expired
+-- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, queue, priority, payload, version, lease expired
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `queue`, `priority` + 0, `payload`,
     `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority`
@@ -307,7 +307,7 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- row_lock_isolated
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, awaited, payload, version, lease expired
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, priority, payload, version, lease expired
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
     `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
@@ -315,7 +315,7 @@ SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `
     `queue` = ?1 AND `retry_after` <= ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP
     LOCKED;
 
--- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, awaited, payload, version, lease expired
+-- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, priority, payload, version, lease expired
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
     `priority`, `retry_after` FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `retry_after` <= ?3
     AND COALESCE(`id` NOT IN (?4...), true) FOR UPDATE SKIP LOCKED;
@@ -372,7 +372,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_full
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, awaited, payload, version, lease expired
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, priority, payload, version, lease expired
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
     `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
@@ -481,7 +481,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_keyed
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, partition key, awaited, payload, version, lease expired
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, partition key, priority, payload, version, lease expired
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, CAST(`account` AS char), `priority` + 0,
     `payload`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
@@ -541,7 +541,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids, ?5 limit -> id, attempt, json column, partition key, awaited, payload, version, lease expired
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids, ?5 limit -> id, attempt, json column, partition key, priority, payload, version, lease expired
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `account`, `priority` + 0, `payload`,
     `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority`
@@ -615,7 +615,7 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- row_lock_one_queue
 
--- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, json column, headers, awaited, payload, version, lease expired
+-- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, json column, headers, priority, payload, version, lease expired
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
     `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN

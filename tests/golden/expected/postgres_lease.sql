@@ -431,7 +431,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = $1 AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken')
     = 'true' FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired
+-- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, headers, priority, payload, version, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT CASE WHEN
     "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $2 AND "priority" >
     rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS NULL ORDER BY "priority",
@@ -554,7 +554,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS
     NULL AND "locked_until" <= $1 FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, json column, headers, queue, awaited, payload, version, lease expired
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, json column, headers, queue, priority, payload, version, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -749,7 +749,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
     regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $9 FOR NO
     KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 skips suspects, $6 limit, $7 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired, created_at
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 skips suspects, $6 limit, $7 expiry -> id, attempt, token, json column, headers, priority, payload, version, lease expired, created_at
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -783,7 +783,7 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
     SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 skips suspects, $9 limit, $10 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired, created_at
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 skips suspects, $9 limit, $10 expiry -> id, attempt, token, json column, headers, priority, payload, version, lease expired, created_at
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
     END AS rowq_expired FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
     "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
@@ -1012,7 +1012,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
     <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR
     NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, json column, partition key, awaited, payload, version, lease expired, created_at
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, json column, partition key, priority, payload, version, lease expired, created_at
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
@@ -1036,7 +1036,7 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0,
     o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 expiry -> id, attempt, token, json column, partition key, awaited, payload, version, lease expired, created_at
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 expiry -> id, attempt, token, json column, partition key, priority, payload, version, lease expired, created_at
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
     END AS rowq_expired FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
     "queue" = $4 AND "retry_after" <= $5 AND ("locked_until" IS NULL OR "locked_until" <= $6) AND
@@ -1169,7 +1169,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
     regclass) AS bigint))) ELSE false END FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, partition key, awaited, payload, version, lease expired
+-- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, partition key, priority, payload, version, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -1346,7 +1346,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
     COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR NO KEY
     UPDATE SKIP LOCKED;
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired, created_at
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, json column, headers, priority, payload, version, lease expired, created_at
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
@@ -1369,7 +1369,7 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0,
     o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, attempt, token, json column, headers, awaited, payload, version, lease expired, created_at
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, attempt, token, json column, headers, priority, payload, version, lease expired, created_at
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
     END AS rowq_expired FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
     "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>

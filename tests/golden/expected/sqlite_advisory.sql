@@ -212,7 +212,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, awaited, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, priority, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
@@ -339,7 +339,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, partition key, awaited, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, partition key, priority, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "priority" + 0,
     "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id
     FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <=
@@ -412,7 +412,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
 -- claim: ?1 cursor priority -> version
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, awaited, payload, key
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, priority, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2 AND (?3 IS NULL OR

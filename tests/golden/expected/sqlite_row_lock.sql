@@ -191,7 +191,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHE
     rowq_first) AND "queue" = ?2 AND "retry_after" <= ?1 AND "processed_at" IS NULL AND (?3 IS NULL
     OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, awaited, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload" FROM
     (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue"
     = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN
@@ -289,7 +289,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     NOT IN (SELECT value FROM json_each(?4)), true)) AND COALESCE(CAST("queue" AS text) COLLATE
     BINARY NOT IN (SELECT value FROM json_each(?5)), true)) LIMIT ?6;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, queue, awaited, payload
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, queue, priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "priority" + 0, "payload"
     FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" =
     rowq_id AND "queue" = rowq_row."queue" AND "retry_after" <= ?2 AND "processed_at" IS NULL AND
@@ -369,7 +369,7 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, awaited, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload" FROM
     (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue"
     = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
@@ -441,7 +441,7 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, awaited, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload" FROM
     (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue"
     = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN
@@ -564,7 +564,7 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, partition key, awaited, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, partition key, priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "priority" + 0,
     "payload" FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" =
     rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
@@ -658,7 +658,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     value FROM json_each(?4)), true)) AND COALESCE(CAST("account" AS text) COLLATE BINARY NOT IN
     (SELECT value FROM json_each(?5)), true)) LIMIT ?6;
 
--- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, json column, partition key, awaited, payload
+-- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, json column, partition key, priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "priority" + 0, "payload" FROM
     (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id
     AND "queue" = ?2 AND "account" = rowq_row."account" AND "retry_after" <= ?3 AND "processed_at"
@@ -723,7 +723,7 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
 -- claim: ?1 cursor priority -> version
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, awaited, payload
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload" FROM
     (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND
     "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)),

@@ -379,7 +379,6 @@ json AdminJson::of(const TableInfo& table) {
         {"keeps_done_jobs", table.keeps_done_jobs},
         {"records_errors", table.records_errors},
         {"has_control_tables", table.has_control_tables}};
-    if (!table.dead_letters.empty()) object["dead_letters"] = table.dead_letters;
     return object;
 }
 

@@ -5,8 +5,8 @@
 
 namespace rowq::cli {
 
-AdminSession::AdminSession(const GlobalOptions& globals, const AdminOptions& options)
+AdminSession::AdminSession(const GlobalOptions& globals)
     : broker(without_file_creation(globals.db), broker_options(globals)),
-      admin(broker, describe(globals), options) {}
+      admin(broker, describe(globals)) {}
 
 } // namespace rowq::cli

@@ -10,7 +10,7 @@ namespace rowq::cli {
 
 // An Admin for --db and --table, with the broker that it needs. Throws like describe().
 struct AdminSession {
-    explicit AdminSession(const GlobalOptions& globals, const AdminOptions& options = {});
+    explicit AdminSession(const GlobalOptions& globals);
 
     Broker broker;
     Admin admin;

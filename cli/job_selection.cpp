@@ -31,14 +31,6 @@ void JobSelection::add_filters(CLI::App& command, const std::vector<std::string>
         command.get_option(name)->group("Filters");
 }
 
-CLI::Option* JobSelection::add_dead_letter(CLI::App& command) {
-    return command
-        .add_option(
-            "--dead-letter", dead_letter,
-            "The dead-letter queue (a table if there is no queue column). Its jobs count as dead")
-        ->check(reject_empty_text);
-}
-
 void JobSelection::add_ids(CLI::App& command) {
     auto* named = command.add_option("ids", ids, "The ids of the jobs");
     auto* every = command.add_flag("--all", all, "All jobs that the command applies to");

@@ -15,12 +15,10 @@ struct JobSelection {
     std::optional<std::string> error;
     std::optional<std::string> search;
     std::optional<std::string> fingerprint;
-    std::string dead_letter;
     bool all = false;
 
     // Adds --queue, --kind, --error, --search, --fingerprint, and --state with a choice of `states`.
     void add_filters(CLI::App& command, const std::vector<std::string>& states);
-    CLI::Option* add_dead_letter(CLI::App& command);
     // Adds the positional ids and --all, which exclude each other, the filters and --limit. Call
     // after adding those.
     void add_ids(CLI::App& command);

@@ -102,7 +102,7 @@ void cancel_with_children(
 void run(const GlobalOptions& globals, const CancelCommand& command) {
     command.jobs.require_any();
     static_cast<void>(resolve_queue(describe(globals), command.jobs.queue));
-    const AdminSession session(globals, {command.jobs.dead_letter});
+    const AdminSession session(globals);
     if (command.with_children) return cancel_with_children(globals, command, session.admin);
     if (!command.jobs.ids.empty()) return cancel_by_id(globals, command, session.admin);
     const auto filter = command.jobs.filter();
@@ -119,7 +119,6 @@ void add_cancel_options(
     const auto command = std::make_shared<CancelCommand>();
     command->deletes = deletes;
     command->jobs.add_filters(app, states);
-    command->jobs.add_dead_letter(app);
     command->bulk.add_options(app);
     command->jobs.add_ids(app);
     app.add_option(

@@ -25,7 +25,6 @@ namespace {
 
 struct DoctorCommand {
     bool sql = false;
-    std::string dead_letter;
     std::string max_transaction_age = "5m";
     std::string max_lock_wait = "5s";
     std::string max_due_age = "1m";
@@ -73,17 +72,6 @@ std::vector<GlobalOptions> tables_to_examine(const GlobalOptions& globals) {
     return tables;
 }
 
-// --dead-letter, or else the dead letter of one of the table's configured subscriptions.
-AdminOptions admin_options(const GlobalOptions& globals, const DoctorCommand& command) {
-    if (!command.dead_letter.empty() || globals.config.empty()) return {command.dead_letter};
-    for (const auto& options : load_config(globals).subscriptions) {
-        const bool applies =
-            options.table == globals.table && (!options.sql || options.sql->dead_letter.empty());
-        if (applies && !options.dead_letter.empty()) return {options.dead_letter};
-    }
-    return {};
-}
-
 // describe() throws if it cannot tell the table's layout. Admin::doctor() finds out why even
 // without a layout, unless the table merely has an unknown one.
 DoctorReport examine_undescribed(const GlobalOptions& globals, const Error& error) {
@@ -105,11 +93,10 @@ DoctorReport examine_undescribed(const GlobalOptions& globals, const Error& erro
     return {{{"invalid_setup", Severity::error, error.what()}}, {"connection", "table"}};
 }
 
-DoctorReport examine(
-    GlobalOptions globals, const AdminOptions& admin, const DoctorOptions& options) {
+DoctorReport examine(GlobalOptions globals, const DoctorOptions& options) {
     try {
         globals.db = url_for_doctor(globals.db);
-        return AdminSession(globals, admin).admin.doctor(options);
+        return AdminSession(globals).admin.doctor(options);
     } catch (const Error& error) {
         return examine_undescribed(globals, error);
     }
@@ -159,9 +146,9 @@ void print_report(const GlobalOptions& globals, const DoctorReport& report) {
 }
 
 // The output is an SQL script with the plans as comments.
-void print_statements(GlobalOptions globals, const AdminOptions& admin) {
+void print_statements(GlobalOptions globals) {
     globals.db = url_for_doctor(globals.db);
-    for (const auto& [name, sql, plan] : AdminSession(globals, admin).admin.statements()) {
+    for (const auto& [name, sql, plan] : AdminSession(globals).admin.statements()) {
         if (globals.json) {
             print_json({{"table", globals.table}, {"name", name}, {"sql", sql}, {"plan", plan}});
             continue;
@@ -180,12 +167,11 @@ void run_doctor(const GlobalOptions& globals, const DoctorCommand& command) {
         parse_duration("--max-due-age", command.max_due_age), command.max_dead_percent};
     bool healthy = true;
     for (const auto& table : tables_to_examine(globals)) {
-        const auto admin = admin_options(table, command);
         if (command.sql) {
-            print_statements(table, admin);
+            print_statements(table);
             continue;
         }
-        const auto report = examine(table, admin, options);
+        const auto report = examine(table, options);
         print_report(table, report);
         healthy = healthy && report.healthy();
     }
@@ -203,8 +189,6 @@ void add_doctor(CLI::App& app, const GlobalOptions& globals) {
     doctor->footer("Example:\n  rowq doctor\n  rowq doctor --sql");
     doctor->add_flag(
         "--sql", command->sql, "Instead, print the statements that workers run, with their plans");
-    doctor->add_option(
-        "--dead-letter", command->dead_letter, "The workers' dead-letter queue or table");
     doctor->add_option(
         "--max-transaction-age", command->max_transaction_age,
         "Warn about older transactions. Default: 5m");

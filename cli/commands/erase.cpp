@@ -42,7 +42,7 @@ void print_erasure(const GlobalOptions& globals, const EraseReport& report, bool
 void run_erase(const GlobalOptions& globals, const EraseCommand& command) {
     auto query = command.query;
     query.ids = command.jobs.filter().ids;
-    const AdminSession session(globals, {command.jobs.dead_letter});
+    const AdminSession session(globals);
     EraseReport report;
     blame_arguments([&] { report = session.admin.erase(query); });
     print_erasure(globals, report, query.dry_run);
@@ -69,7 +69,6 @@ void add_erase(CLI::App& app, const GlobalOptions& globals) {
             "The jobs with this text in the payload, in upper or lower case")
         ->check(reject_empty_text);
     parser->add_flag("--dry-run", command->query.dry_run, "Only say what would be erased");
-    command->jobs.add_dead_letter(*parser);
     parser->callback([&globals, command] { run_erase(globals, *command); });
 }
 

@@ -38,7 +38,7 @@ void print_error_groups(const std::vector<ErrorGroup>& groups, Timestamp now) {
 
 void run(const GlobalOptions& globals, const ErrorsCommand& command) {
     static_cast<void>(resolve_queue(describe(globals), command.jobs.queue));
-    const AdminSession session(globals, {command.jobs.dead_letter});
+    const AdminSession session(globals);
     std::vector<ErrorGroup> groups;
     blame_arguments([&] { groups = session.admin.error_groups(command.jobs.filter()); });
     const auto found = groups.size();
@@ -63,7 +63,6 @@ void add_errors(CLI::App& app, const GlobalOptions& globals) {
         "To act on an error group, pass its --fingerprint to ls, redrive, retry or delete.\n"
         "Example:\n  rowq errors\n  rowq errors --state retrying --queue emails");
     command->jobs.add_filters(*errors, {"dead", "retrying"});
-    command->jobs.add_dead_letter(*errors);
     errors->add_option("--limit", command->limit, "Maximum number of error groups. Default: 50")
         ->check(CLI::Range(1, 1'000'000'000));
     errors->callback([&globals, command] { run(globals, *command); });

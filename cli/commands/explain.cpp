@@ -18,7 +18,6 @@ namespace {
 
 struct ExplainCommand {
     std::string id;
-    std::string dead_letter;
 };
 
 // Stored text must not start a line of its own, where it could pass for a fix.
@@ -53,7 +52,7 @@ void print_explanation(const std::string& id, const Explanation& explanation) {
 }
 
 void run_explain(const GlobalOptions& globals, const ExplainCommand& command) {
-    const AdminSession session(globals, {.dead_letter = command.dead_letter});
+    const AdminSession session(globals);
     const auto explanation = session.admin.explain(command.id);
     if (globals.json)
         print_json(AdminJson().of(explanation));
@@ -70,9 +69,6 @@ void add_explain(CLI::App& app, const GlobalOptions& globals) {
         app.add_subcommand("explain", "Say why a job is not running, and what to do about it");
     explain->footer("Example:\n  rowq explain 17");
     explain->add_option("id", command->id, "The job's id")->required();
-    explain->add_option(
-        "--dead-letter", command->dead_letter,
-        "The workers' dead-letter queue (a table if there is no queue column)");
     explain->callback([&globals, command] { run_explain(globals, *command); });
 }
 

@@ -200,7 +200,7 @@ void add_history_settings(CLI::App& history, const GlobalOptions& globals) {
 void run_push_again(const GlobalOptions& globals, const JobSelection& jobs) {
     AdminSession session(globals);
     for (const auto& id : jobs.distinct_ids()) {
-        const auto pushed = push_again(session.broker, describe(globals), id, {jobs.dead_letter});
+        const auto pushed = push_again(session.broker, describe(globals), id);
         if (globals.json)
             print_json(AdminJson().of(pushed));
         else if (!globals.quiet)
@@ -259,7 +259,6 @@ void add_push_again(CLI::App& app, const GlobalOptions& globals) {
         "push-again", "Enqueue a copy of a finished job from the history, and print its id");
     parser->footer("Example:\n  rowq push-again 17");
     parser->add_option("ids", jobs->ids, "The ids of the finished jobs")->required();
-    jobs->add_dead_letter(*parser);
     parser->callback([&globals, jobs] { run_push_again(globals, *jobs); });
 }
 

@@ -149,7 +149,7 @@ private:
     const GlobalOptions& globals_;
     const JobGroupArguments& arguments_;
     const std::string& name_ = arguments_.name;
-    AdminSession session_{globals_, {arguments_.jobs.dead_letter}};
+    AdminSession session_{globals_};
     WorkflowClient client_{session_.broker, describe(globals_)};
 };
 
@@ -178,8 +178,7 @@ void add_job_group(CLI::App& app, const GlobalOptions& globals) {
     ls->add_option("--limit", arguments->limit, "Maximum number of groups. Default: 100")
         ->check(CLI::Range(1, 1'000));
     ls->add_option("--after", arguments->after, "Continue after the group with this name");
-    arguments->jobs.add_dead_letter(
-        *add("show", "Print a group's counts, callbacks and some members", &JobGroupCommand::show));
+    add("show", "Print a group's counts, callbacks and some members", &JobGroupCommand::show);
     add("open", "Create an empty group", &JobGroupCommand::open);
     add("close", "Let a group complete once its members have ended", &JobGroupCommand::close);
     add("cancel", "Cancel a group and its unfinished members", &JobGroupCommand::cancel)

@@ -96,19 +96,14 @@ void list_pages(
 
 void run(const GlobalOptions& globals, const LsCommand& command) {
     const JobSelection& jobs = command.jobs;
-    const bool moved = !jobs.dead_letter.empty();
-    if (moved && jobs.state != "dead" && !jobs.fingerprint)
-        throw UsageError("--dead-letter needs --state dead or --fingerprint");
     static_cast<void>(resolve_queue(describe(globals), jobs.queue));
-    const AdminSession session(globals, {jobs.dead_letter});
+    const AdminSession session(globals);
     JobQuery query{.filter = jobs.filter(), .cursor = command.cursor};
     if (command.payload)
         query.payload_bytes = globals.json ? std::numeric_limits<std::size_t>::max() : max_preview;
-    const auto table = session.admin.info();
-    if (jobs.state == "dead" && table.dead_letters.empty() && !table.has_dead_state)
+    if (jobs.state == "dead" && !session.admin.info().has_dead_state)
         throw UsageError("--state dead: the table has no failed_at column or dead status; "
-                         "pass the same --dead-letter as to \"rowq work\"");
-    if (moved && table.has_queues && !jobs.fingerprint) query.filter.queue = jobs.dead_letter;
+                         "list its dead letter with --queue or --table");
     blame_arguments([&] { list_pages(globals, command, session.admin, query); });
     if (isatty(STDERR_FILENO) == 1) warn_if_unused(globals, session.admin, jobs.filter().queue);
 }
@@ -123,7 +118,6 @@ void add_ls(CLI::App& app, const GlobalOptions& globals) {
     command->jobs.add_filters(
         *ls, {"due", "deferred", "scheduled", "retrying", "waiting", "running", "done", "dead",
               "cancelled", "expired", "other"});
-    command->jobs.add_dead_letter(*ls)->excludes("--queue");
     ls->add_option("--limit", command->limit, "Maximum number of jobs. Default: 20")
         ->check(CLI::Range(1, 1'000'000'000));
     ls->add_option("--cursor", command->cursor, "Continue after the page that printed this value");

@@ -19,7 +19,7 @@ struct PurgeCommand {
 void run(const GlobalOptions& globals, const PurgeCommand& command) {
     const auto age = parse_duration("--older-than", command.older_than);
     static_cast<void>(resolve_queue(describe(globals), command.jobs.queue));
-    const AdminSession session(globals, {command.jobs.dead_letter});
+    const AdminSession session(globals);
     command.bulk.run(globals, "deleted", [&](const BulkOptions& options) {
         return session.admin.purge(age, command.jobs.filter(), options);
     });
@@ -39,7 +39,6 @@ void add_purge(CLI::App& app, const GlobalOptions& globals) {
             "Minimum time since completion, by the database's clock: 500ms, 30s, 5m, 2h")
         ->required();
     command->jobs.add_filters(*purge, {"done", "dead", "cancelled", "expired"});
-    command->jobs.add_dead_letter(*purge);
     command->bulk.add_options(*purge);
     purge->callback([&globals, command] { run(globals, *command); });
 }

@@ -19,42 +19,42 @@ namespace {
 
 struct RedriveCommand {
     JobSelection jobs;
-    std::optional<std::string> to, from_step;
+    std::optional<std::string> from, to, from_step;
     BulkRun bulk;
 };
 
 void check_source_and_destination(const RedriveCommand& command, const AnyTable& table) {
-    const std::string& from = command.jobs.dead_letter;
     const bool has_queues = table.has(Role::queue);
     if (!has_queues && command.to)
         throw UsageError("--to: the table has no queue column; leave --to out");
-    if (!from.empty() && from == (has_queues ? command.to : std::string(table.name())))
+    if (command.from && command.from == (has_queues ? command.to : std::string(table.name())))
         throw UsageError(fmt::format(
-            "--dead-letter: {} is also the destination; name the dead-letter queue or table",
-            from));
+            "--from: {} is also the destination; name the dead-letter queue or table",
+            *command.from));
 }
 
-void report_skipped_jobs(
+// Given a destination, a dry run also counts the jobs of unknown origin.
+void report_jobs_without_origin(
     const GlobalOptions& globals, const RedriveCommand& command, const Admin& admin,
-    const TableInfo& table, JobFilter filter, std::int64_t moved) {
-    if (globals.quiet || moved == command.bulk.limit) return;
-    // Given a destination, a dry run also counts the dead letters of unknown origin.
-    auto to = command.to;
-    if (!to && !table.dead_letters.empty() && table.has_queues) {
-        to = table.dead_letters.back() + "-redriven";
-        const auto left =
-            admin.redrive(filter, {.dry_run = true}, to) - (command.bulk.dry_run ? moved : 0);
-        if (left > 0)
-            print_note(
-                globals, fmt::format(
-                             "skipped {} jobs that are locked or whose failure history names no "
-                             "queue; pass --to for those",
-                             left));
-    }
-    if (filter.state || !table.records_errors) return;
+    std::int64_t moved) {
+    const auto& from = command.from.value();
+    const auto left =
+        admin.redrive_from(from, command.jobs.filter(), {.dry_run = true}, from + "-redriven") -
+        (command.bulk.dry_run ? moved : 0);
+    if (left > 0)
+        print_note(
+            globals, fmt::format(
+                         "skipped {} jobs that are locked or whose failure history names no "
+                         "queue; pass --to for those",
+                         left));
+}
+
+void report_skipped_states(
+    const GlobalOptions& globals, const RedriveCommand& command, const Admin& admin) {
+    auto filter = command.jobs.filter();
     for (const JobState state : {JobState::cancelled, JobState::expired}) {
         filter.state = state;
-        if (const auto skipped = admin.redrive(filter, {.dry_run = true}, to); skipped > 0)
+        if (const auto skipped = admin.redrive(filter, {.dry_run = true}, command.to); skipped > 0)
             print_note(
                 globals, fmt::format(
                              "skipped {0} {1} job{2}; to revive those, pass --state {1}", skipped,
@@ -66,7 +66,8 @@ void redrive_from_step(
     const GlobalOptions& globals, const RedriveCommand& command, const Admin& admin) {
     const bool dry_run = command.bulk.dry_run;
     for (const auto& id : command.jobs.distinct_ids()) {
-        const auto forgotten = admin.redrive_from_step(id, command.from_step.value(), dry_run);
+        const auto forgotten =
+            admin.redrive_from_step(id, command.from_step.value(), dry_run, command.from);
         if (globals.json)
             print_json(
                 {{"id", AdminJson().id(id)}, {"forgotten", forgotten}, {"dry_run", dry_run}});
@@ -84,31 +85,33 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
     const auto description = describe(globals);
     static_cast<void>(resolve_queue(description, jobs.queue));
     check_source_and_destination(command, description);
-    jobs.require_any();
-    const AdminSession session(globals, {jobs.dead_letter});
+    if (!command.from) jobs.require_any();
+    const AdminSession session(globals);
     const auto table = session.admin.info();
-    if (table.dead_letters.empty() && !table.has_dead_state)
-        throw UsageError(
-            "--dead-letter is required: the table has no failed_at column or dead status, "
-            "so name its dead-letter queue or table");
+    if (!command.from && !table.has_dead_state)
+        throw UsageError("--from is required: the table has no failed_at column or dead status, "
+                         "so name its dead-letter queue or table");
     if (command.from_step) return redrive_from_step(globals, command, session.admin);
-    auto filter = jobs.filter();
-    // Cancelled and expired jobs stay in their own queue.
-    if (!jobs.dead_letter.empty() && table.has_queues && !jobs.fingerprint &&
-        filter.state.value_or(JobState::dead) == JobState::dead)
-        filter.queue = jobs.dead_letter;
+    const auto filter = jobs.filter();
     const auto moved = command.bulk.run(globals, "moved", [&](const BulkOptions& options) {
-        return session.admin.redrive(filter, options, command.to);
+        return command.from ? session.admin.redrive_from(*command.from, filter, options, command.to)
+                            : session.admin.redrive(filter, options, command.to);
     });
     const auto named = std::ssize(filter.ids.list());
-    if (named == 0) report_skipped_jobs(globals, command, session.admin, table, filter, moved);
+    const bool needs_origin = command.from && table.has_queues && !command.to;
+    if (named == 0 && !globals.quiet && moved != command.bulk.limit) {
+        if (needs_origin) report_jobs_without_origin(globals, command, session.admin, moved);
+        if (!command.from && !filter.state && table.records_errors)
+            report_skipped_states(globals, command, session.admin);
+    }
     if (moved >= named) return;
-    const bool needs_origin = !table.dead_letters.empty() && table.has_queues && !command.to;
     throw std::runtime_error(fmt::format(
         "{} of {} jobs were not moved, since they are missing, not {}, running, "
         "locked or finished{}",
-        named - moved, named, jobs.dead_letter.empty() ? "dead" : "in " + jobs.dead_letter,
-        needs_origin ? ", or need --to" : ""));
+        named - moved, named, command.from ? "in " + *command.from : "dead",
+        needs_origin   ? ", or need --to"
+        : command.from ? ""
+                       : "; for a job in a dead letter, pass --from"));
 }
 
 } // namespace
@@ -118,9 +121,15 @@ void add_redrive(CLI::App& app, const GlobalOptions& globals) {
     auto* redrive = app.add_subcommand(
         "redrive", "Make dead jobs due now, at attempt 1; they keep their failure history");
     redrive->footer("Example:\n  rowq redrive 17 18\n  rowq redrive --search timeout --dry-run\n"
-                    "  rowq redrive --all --dead-letter failed --to default");
+                    "  rowq redrive --from failed");
     command->jobs.add_filters(*redrive, {"dead", "cancelled", "expired"});
-    command->jobs.add_dead_letter(*redrive)->excludes("--queue");
+    redrive
+        ->add_option(
+            "--from", command->from,
+            "Bring jobs back from this dead-letter queue (a table if there is no queue column)")
+        ->check(reject_empty_text)
+        ->excludes("--queue")
+        ->excludes("--state");
     redrive->add_option(
         "--to", command->to, "The destination queue. Default: the one in which each job failed");
     command->bulk.add_options(*redrive);

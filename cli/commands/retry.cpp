@@ -54,7 +54,7 @@ std::string retry_obstacle(
 void run(const GlobalOptions& globals, const RetryCommand& command) {
     command.jobs.require_any();
     static_cast<void>(resolve_queue(describe(globals), command.jobs.queue));
-    const AdminSession session(globals, {command.jobs.dead_letter});
+    const AdminSession session(globals);
     const auto filter = command.jobs.filter();
     // Looks first, because a worker may take a job as soon as it is due.
     std::int64_t due = 0;
@@ -87,7 +87,7 @@ struct MoveCommand {
 
 void run(const GlobalOptions& globals, const MoveCommand& command) {
     command.jobs.require_any();
-    const AdminSession session(globals, {command.jobs.dead_letter});
+    const AdminSession session(globals);
     const auto filter = command.jobs.filter();
     const auto moved = command.bulk.run(globals, "moved", [&](const BulkOptions& options) {
         return session.admin.move(filter, command.to, options);
@@ -108,7 +108,6 @@ void add_retry(CLI::App& app, const GlobalOptions& globals) {
         "Scheduled jobs stay as they are, unless you pass their ids or --state scheduled.\n"
         "Example:\n  rowq retry 17 18\n  rowq retry --queue emails --dry-run");
     command->jobs.add_filters(*retry, {"retrying", "scheduled"});
-    command->jobs.add_dead_letter(*retry);
     command->bulk.add_options(*retry);
     command->jobs.add_ids(*retry);
     retry->callback([&globals, command] { run(globals, *command); });
@@ -123,7 +122,6 @@ void add_move(CLI::App& app, const GlobalOptions& globals) {
         "Example:\n  rowq move --queue emials --to emails\n  rowq move --kind report --to slow");
     parser->add_option("--to", command->to, "The destination queue")->required();
     command->jobs.add_filters(*parser, {"due", "deferred", "scheduled", "retrying", "waiting"});
-    command->jobs.add_dead_letter(*parser);
     command->bulk.add_options(*parser);
     command->jobs.add_ids(*parser);
     parser->callback([&globals, command] { run(globals, *command); });

@@ -19,7 +19,6 @@ namespace {
 
 struct ShowCommand {
     std::string id;
-    JobSelection jobs;
 };
 
 void show_as_text(const JobDetails& job, const AnyTable& table, Timestamp now) {
@@ -147,7 +146,7 @@ void show_workflow(const JobWorkflow& workflow, Timestamp now) {
 
 void run(const GlobalOptions& globals, const ShowCommand& command) {
     const AnyTable table(describe(globals));
-    const AdminSession session(globals, {command.jobs.dead_letter});
+    const AdminSession session(globals);
     const auto job = session.admin.show(command.id);
     const auto workflow = session.admin.workflow(command.id);
     const auto past = read_job_runs(session.admin, command.id, job);
@@ -189,7 +188,6 @@ void add_show(CLI::App& app, const GlobalOptions& globals) {
         app.add_subcommand("show", "Print a job's state, columns, runs, logs, result and steps");
     show->footer("Example:\n  rowq show 17");
     show->add_option("id", command->id, "The job's id")->required();
-    command->jobs.add_dead_letter(*show);
     show->callback([&globals, command] { run(globals, *command); });
 }
 

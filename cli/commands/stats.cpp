@@ -19,7 +19,6 @@ namespace rowq::cli {
 namespace {
 
 struct StatsCommand {
-    JobSelection jobs;
     bool exact = false;
     bool watch = false;
 };
@@ -137,7 +136,7 @@ void print_drops(const GlobalOptions& globals, const Admin& admin) try {
 }
 
 void run(const GlobalOptions& globals, const StatsCommand& command) {
-    const AdminSession session(globals, {command.jobs.dead_letter});
+    const AdminSession session(globals);
     for (std::optional<TableStats> before;;) {
         auto stats = session.admin.stats({.exact = command.exact});
         if (globals.json) {
@@ -167,7 +166,6 @@ void add_stats(CLI::App& app, const GlobalOptions& globals) {
     stats->add_flag(
         "--exact", command->exact,
         "Count every row. Default: large counts are capped or estimated");
-    command->jobs.add_dead_letter(*stats);
     stats->callback([&globals, command] { run(globals, *command); });
 }
 

@@ -25,7 +25,6 @@ struct UiCommand {
     std::optional<std::string> token_file;
     dashboard::DashboardOptions dashboard;
     dashboard::RedactionOptions redaction;
-    AdminOptions admin;
 };
 
 // There is no option for the token itself, because other users can read command lines.
@@ -92,7 +91,7 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
             endpoint.address));
 
     limit_writes_after_stop_signal();
-    dashboard::ServedTables tables(globals, command.admin, command.redaction);
+    dashboard::ServedTables tables(globals, command.redaction);
     open_if_reachable(tables);
     const auto& stop_requested = catch_stop_signals();
     dashboard::Dashboard site(tables, options);
@@ -146,9 +145,6 @@ void add_ui(CLI::App& app, const GlobalOptions& globals) {
     ui->add_option(
         "--path-prefix", command->dashboard.path_prefix,
         "Serve below this path, such as /rowq, for a reverse proxy");
-    ui->add_option(
-        "--dead-letter", command->admin.dead_letter,
-        "The workers' dead-letter queue or table, whose jobs count as dead");
     ui->callback([&globals, command] { run_ui(globals, *command); });
 }
 

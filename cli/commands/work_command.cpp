@@ -83,7 +83,6 @@ void watch_backlogs(
         table = &work.table;
         options.refresh = refresh;
         if (work.options.all_queues) options.max_queues = 0;
-        if (options.dead_letter.empty()) options.dead_letter = work.options.dead_letter;
     }
     for (const auto& [name, watched] : tables) listener.watch(*watched.first, watched.second);
 }

@@ -22,8 +22,8 @@ LazyAdmin::Permit::~Permit() {
     admin_.permit_returned_.notify_one();
 }
 
-LazyAdmin::LazyAdmin(Broker& broker, const GlobalOptions& globals, AdminOptions options)
-    : broker_(broker), options_(std::move(options)), globals_(globals) {}
+LazyAdmin::LazyAdmin(Broker& broker, const GlobalOptions& globals)
+    : broker_(broker), globals_(globals) {}
 
 Admin LazyAdmin::get() {
     const auto asked_at = std::chrono::steady_clock::now();
@@ -33,8 +33,8 @@ Admin LazyAdmin::get() {
     if (failure_ && asked_at < failed_at_) std::rethrow_exception(failure_);
     try {
         const AnyTable table = describe(globals_);
-        exporter_.watch(broker_, table, {.dead_letter = options_.dead_letter});
-        return admin_.emplace(broker_, table, options_);
+        exporter_.watch(broker_, table);
+        return admin_.emplace(broker_, table);
     } catch (...) {
         failure_ = std::current_exception();
         failed_at_ = std::chrono::steady_clock::now();
@@ -51,7 +51,7 @@ PushResult LazyAdmin::push_again(const Id& job) {
     std::unique_lock lock(mutex_);
     const AnyTable table = describe(globals_);
     lock.unlock();
-    return rowq::push_again(broker_, table, job, options_);
+    return rowq::push_again(broker_, table, job);
 }
 
 } // namespace rowq::cli::dashboard

@@ -36,7 +36,7 @@ public:
     };
 
     // Does not connect. `broker` must outlive this object.
-    LazyAdmin(Broker& broker, const GlobalOptions& globals, AdminOptions options);
+    LazyAdmin(Broker& broker, const GlobalOptions& globals);
 
     // Throws like describe(), until one call has succeeded.
     [[nodiscard]] Admin get();
@@ -47,7 +47,6 @@ public:
 
 private:
     Broker& broker_;
-    const AdminOptions options_;
     MetricsExporter exporter_; // watches the table once `admin_` is set
     std::mutex mutex_;         // guards the members below, and the caches in `globals_`
     const GlobalOptions globals_;

@@ -365,8 +365,14 @@ json retry_jobs(const Admin& admin, const json& arguments) {
 }
 
 json redrive_jobs(const Admin& admin, const json& arguments) {
-    const auto filter = filter_of(arguments.at("filter"));
-    return {{"count", admin.redrive(filter, bulk_options_of(arguments), text_of(arguments, "to"))}};
+    if (!arguments.contains("filter") && !arguments.contains("from"))
+        throw invalid_request("body.filter or body.from is required");
+    const auto filter = filter_of(arguments.value("filter", json::object()));
+    const auto options = bulk_options_of(arguments);
+    const auto from = text_of(arguments, "from"), to = text_of(arguments, "to");
+    return {
+        {"count", from ? admin.redrive_from(*from, filter, options, to)
+                       : admin.redrive(filter, options, to)}};
 }
 
 json cancel_jobs(const Admin& admin, const json& arguments) {

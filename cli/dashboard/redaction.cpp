@@ -26,11 +26,11 @@ constexpr const char* redacted_mark = "[redacted]";
 // The response fields that hold ids, names, settings and rowq's own constants.
 bool is_safe_response_field(std::string_view name) {
     static const std::set<std::string_view> names{
-        "blocking_job", "check",    "checks",      "claim",   "code",       "cron",  "database",
-        "dead_letters", "example",  "fingerprint", "id",      "job",        "kind",  "kinds",
-        "last_job",     "missed",   "name",        "outcome", "overlap",    "queue", "queues",
-        "rate",         "relation", "result",      "server",  "severity",   "state", "table",
-        "time_zone",    "type",     "version",     "worker",  "worker_pool"};
+        "blocking_job", "check",       "checks",  "claim",      "code",  "cron",   "database",
+        "example",      "fingerprint", "id",      "job",        "kind",  "kinds",  "last_job",
+        "missed",       "name",        "outcome", "overlap",    "queue", "queues", "rate",
+        "relation",     "result",      "server",  "severity",   "state", "table",  "time_zone",
+        "type",         "version",     "worker",  "worker_pool"};
     return names.contains(name);
 }
 

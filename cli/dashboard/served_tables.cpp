@@ -39,7 +39,7 @@ std::size_t shared_pool_size(std::size_t tables) {
 } // namespace
 
 ServedTables::ServedTables(
-    const GlobalOptions& globals, const AdminOptions& admin, const RedactionOptions& redaction)
+    const GlobalOptions& globals, const RedactionOptions& redaction)
     : names_(names_to_serve(globals)),
       broker_(
           without_file_creation(globals.db), broker_options(globals)
@@ -50,7 +50,7 @@ ServedTables::ServedTables(
         own.table = name;
         // Tables are described concurrently, so they must not share this cache.
         own.described_tables = std::make_shared<GlobalOptions::Descriptions>();
-        tables_.try_emplace(name, broker_, own, admin, redaction);
+        tables_.try_emplace(name, broker_, own, redaction);
     }
     default_ = contains(globals.table) ? globals.table : names_.front();
 }

@@ -28,14 +28,6 @@ namespace detail::admin {
 class Source;
 }
 
-/// The options of an Admin.
-struct AdminOptions {
-    /// The workers' Subscription::dead_letter(): a queue, or a table if there is no queue column.
-    /// Its jobs count as dead. Needed only without control tables, because workers store their dead
-    /// letters there, and for a dead-letter table that several job tables share.
-    std::string dead_letter = {};
-};
-
 /// A condition on the ids of jobs: a list, or any(). An empty list selects no job.
 class JobIds {
 public:
@@ -149,12 +141,10 @@ struct EraseReport {
 
 /// What a table's columns allow, and where it is.
 struct TableInfo {
-    std::string table = {};    ///< as written in the table description
-    std::string database = {}; ///< the connection URL without its password
-    std::string server = {};   ///< such as "PostgreSQL 15.13"
-    std::string claim = {};    ///< "lease", "row-lock" or "advisory"
-    /// The queues or tables whose jobs count as dead; see AdminOptions::dead_letter.
-    std::vector<std::string> dead_letters = {};
+    std::string table = {};          ///< as written in the table description
+    std::string database = {};       ///< the connection URL without its password
+    std::string server = {};         ///< such as "PostgreSQL 15.13"
+    std::string claim = {};          ///< "lease", "row-lock" or "advisory"
     Timestamp now = {};              ///< the database's time
     bool has_queues = false;         ///< the table has a queue column
     bool has_due_times = false;      ///< the table has a `due_at` column
@@ -184,7 +174,7 @@ struct TableInfo {
 class ROWQ_API Admin {
 public:
     /// Creates an Admin without connecting. Copies the table description.
-    Admin(Broker& broker, const AnyTable& table, AdminOptions options = {});
+    Admin(Broker& broker, const AnyTable& table);
 
     /// Describes the table and its database.
     [[nodiscard]] TableInfo info() const;
@@ -332,10 +322,12 @@ public:
     /// Those run again. Signals that the later waits have consumed are queued again.
     /// @param step A StepInfo::name, or the name of a parallel call.
     /// @param dry_run Changes nothing.
+    /// @param from The dead-letter queue that has the job, if any; see redrive_from().
     /// @returns The names of what is forgotten, oldest first.
     /// @throws Error `not_found` if there is no such job or step; `invalid_config` if the job cannot be redriven.
     std::vector<std::string> redrive_from_step(
-        const Id& id, const std::string& step, bool dry_run = false) const;
+        const Id& id, const std::string& step, bool dry_run = false,
+        const std::optional<std::string>& from = {}) const;
 
     /// @name Actions on many jobs
     /// Each changes at most 1,000 jobs per transaction, skips jobs that are running or locked, and
@@ -360,9 +352,18 @@ public:
 
     /// Makes dead jobs due now, at attempt 1. They keep their failure history. Cancelled jobs are
     /// revived only if the filter names their ids or their state. A job that was waiting waits again.
-    /// @param to The queue to move them to. Default: the queue in which each one failed.
+    /// @param to The queue to move them to. Default: each one stays in its queue.
     std::int64_t redrive(
         const JobFilter& filter, const BulkOptions& options = {},
+        const std::optional<std::string>& to = {}) const;
+
+    /// Brings jobs back from a dead letter, due now and at attempt 1. They keep their failure history
+    /// and their steps.
+    /// @param from The workers' Subscription::dead_letter(): a queue, or a table if there is no queue column.
+    /// @param filter Narrows the jobs. It may name neither a state nor a queue.
+    /// @param to The queue to move them to. Default: the one in each job's last failure; a job without one stays.
+    std::int64_t redrive_from(
+        const std::string& from, const JobFilter& filter = {}, const BulkOptions& options = {},
         const std::optional<std::string>& to = {}) const;
 
     /// Deletes jobs that ended at least `age` ago: done ones, unless the filter names another state.
@@ -428,7 +429,6 @@ private:
 ///
 /// @throws Error `not_found` if the history has no record of the job, `invalid_config` if the job has
 ///   not finished, and otherwise as the overload that takes a RunRecord.
-ROWQ_API PushResult
-push_again(Broker& broker, const AnyTable& table, const Id& job, const AdminOptions& options = {});
+ROWQ_API PushResult push_again(Broker& broker, const AnyTable& table, const Id& job);
 
 } // namespace rowq

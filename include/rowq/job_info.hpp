@@ -179,7 +179,7 @@ struct ErrorGroup {
     std::string fingerprint = {}; ///< see error_fingerprint(); pass it as JobFilter::fingerprint
     std::string kind = {};        ///< its first 255 characters; empty if the jobs have none
     std::string summary = {};     ///< the error_summary() of `example`; empty if it has no error
-    Count dead = {};              ///< the dead jobs, including dead letters
+    Count dead = {};              ///< the dead jobs
     Count retrying = {};          ///< the jobs that are backing off
     /// The earliest of the jobs' last failures. Empty if neither `errors` nor `failed_at` tells.
     std::optional<Timestamp> first_seen = {};

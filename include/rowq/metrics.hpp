@@ -55,7 +55,6 @@ struct BacklogOptions {
     /// How many queues get their own series, besides those that the broker subscribes to. They are
     /// the first ones seen. The others are added up, with the table's name as their queue.
     std::size_t max_queues = 100;
-    std::string dead_letter = {}; ///< see AdminOptions::dead_letter
 };
 
 /// Reports the counters of a Metrics, the health of a broker and the backlog of tables.

@@ -189,7 +189,8 @@ public:
         return *this;
     }
 
-    /// Moves dead jobs elsewhere instead of marking them in place.
+    /// Moves dead jobs elsewhere instead of marking them in place. A moved job is an ordinary job of
+    /// its new queue or table; Admin::redrive_from() brings it back. A table excludes steps and death hooks.
     /// @param destination A queue name, or a table name if there is no queue column. Default: none.
     Subscription dead_letter(std::string_view destination) const {
         editable().dead_letter = destination;

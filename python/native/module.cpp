@@ -442,6 +442,11 @@ std::int64_t change_jobs(const Engine& engine, Text action, const nb::dict& give
     if (action == "delete") return admin->delete_all(filter, options);
     if (action == "cancel") return admin->cancel_all(filter, options);
     if (action == "redrive") return admin->redrive(filter, options);
+    if (action == "redrive_from") {
+        auto others = filter;
+        others.queue.reset();
+        return admin->redrive_from(filter.queue.value(), others, options);
+    }
     return admin->retry_now(filter, options);
 }
 

@@ -79,6 +79,14 @@ class Jobs:
         """Runs dead jobs again from attempt 1. Select cancelled ones by `state` or `ids`."""
         return self._change("redrive", dry_run, filters)
 
+    def redrive_from(
+        self, name: str, /, *, dry_run: bool = False, **filters: Unpack[JobFilter]
+    ) -> int:
+        """Brings jobs back from the dead-letter queue `name`. Takes no `state` or `queue`."""
+        if "queue" in filters:
+            raise ConfigError("redrive_from() takes the jobs of one dead letter: name no queue")
+        return self._change("redrive_from", dry_run, {**filters, "queue": name})
+
     def retry_now(self, *, dry_run: bool = False, **filters: Unpack[JobFilter]) -> int:
         """Ends the backoff of retrying jobs. Select scheduled ones by `state` or `ids`."""
         return self._change("retry_now", dry_run, filters)
@@ -90,6 +98,7 @@ class Jobs:
     alist = awaitable(list)
     acancel = awaitable(cancel)
     aredrive = awaitable(redrive)
+    aredrive_from = awaitable(redrive_from)
     aretry_now = awaitable(retry_now)
     adelete = awaitable(delete)
 

@@ -89,6 +89,16 @@ def test_listing_cancelling_and_redriving(app):
     assert app.jobs.cancel(ids=[ada]) == app.jobs.delete(state="cancelled") == 1
 
 
+def test_a_dead_letter_is_an_ordinary_job_until_it_is_redriven(app):
+    app.queue("default", dead_letter="failed")
+    job = app.task(lambda: 1 / 0, kind="fail", max_attempts=1).push()
+    drain(app, queues=["default"])
+    assert (job.show().queue, job.show().state) == ("failed", "due")
+    assert app.jobs.delete(state="dead") == 0
+    assert app.jobs.redrive_from("failed", kind="fail") == 1
+    assert job.show().queue == "default"
+
+
 @pytest.mark.parametrize(
     "mistake",
     [

@@ -95,7 +95,7 @@ TEST_P(BadInput, the_short_flag_that_other_queues_use_for_a_queue) {
 
 TEST_P(BadInput, connection_urls) {
     for (const std::string command :
-         {"push x", "work --exec true", "ls", "stats", "redrive --all --dead-letter a --to b"}) {
+         {"push x", "work --exec true", "ls", "stats", "redrive --all --from a --to b"}) {
         refused("rowq " + command + " --db nonsense", 1, "unrecognized connection URL");
         refused("rowq " + command + " --db ''", 1, "the connection URL is empty");
         refused("rowq " + command + " --db sqlite:nowhere/file.db", 1, "nowhere/file.db");
@@ -119,7 +119,7 @@ TEST_P(BadInput, connection_urls) {
 
 TEST_P(BadInput, missing_tables) {
     for (const std::string command :
-         {"push x", "work --exec true", "ls", "stats", "redrive --all --dead-letter a --to b"}) {
+         {"push x", "work --exec true", "ls", "stats", "redrive --all --from a --to b"}) {
         refused("rowq " + command + " --table nothing", 1, "rowq init");
         refused("rowq " + command + " --table nothing", 1, "nothing");
     }
@@ -131,7 +131,7 @@ TEST_P(BadInput, missing_tables) {
 TEST_P(BadInput, incompatible_tables) {
     session().run("CREATE TABLE other (id INTEGER PRIMARY KEY, queue varchar(99))");
     for (const std::string command :
-         {"push x", "work --exec true", "ls", "stats", "redrive --all --dead-letter a --to b"})
+         {"push x", "work --exec true", "ls", "stats", "redrive --all --from a --to b"})
         refused("rowq " + command + " --table other", 1, "other");
     const std::string time = of(GetParam(), "boolean", "BLOB", "boolean");
     session().run(
@@ -163,13 +163,12 @@ TEST_P(BadInput, configuration_files) {
     folder.write(
         "flat.toml", "[[table]]\nname = \"rowq_jobs\"\nid = \"id\"\npayload = \"payload\"\n");
     refused("rowq push x --config flat.toml --queue g", 2, "--queue");
-    refused("rowq redrive --config flat.toml --dead-letter dead --to g", 2, "--to");
+    refused("rowq redrive --config flat.toml --from dead --to g", 2, "--to");
     refused("rowq work --config flat.toml --exec true --max-attempts 3", 2, "--dead-letter");
-    refused("rowq ls --config flat.toml --state dead", 2, "--dead-letter");
-    refused("rowq redrive --all --config flat.toml", 2, "--dead-letter");
-    refused("rowq redrive --config flat.toml --dead-letter rowq_jobs", 2, "--dead-letter");
-    refused(
-        "rowq redrive --all --config flat.toml --dead-letter dead", 1, "there is no table dead");
+    refused("rowq ls --config flat.toml --state dead", 2, "--table");
+    refused("rowq redrive --all --config flat.toml", 2, "--from");
+    refused("rowq redrive --config flat.toml --from rowq_jobs", 2, "--from");
+    refused("rowq redrive --all --config flat.toml --from dead", 1, "there is no table dead");
     refused("rowq work --exec true --config flat.toml --queue g", 2, "--queue");
     for (const std::string id :
          {"{ column = \"id\", generated = \"no\" }", "{ column = \"id\", genrated = true }"}) {
@@ -218,17 +217,16 @@ TEST_P(BadInput, options) {
     refused("rowq init --table keyed --claim advisory --lock-key '{nope}'", 1, "nope");
     refused("rowq work --exec true --lock-key ''", 2, "--lock-key");
     refused("rowq ls --state sleeping", 2, "--state");
-    refused("rowq ls --state dead --dead-letter a --queue b", 2, "--dead-letter");
-    refused("rowq ls --state due --dead-letter failed", 2, "--dead-letter");
-    refused("rowq redrive --dead-letter '' --to b", 2, "--dead-letter");
+    refused("rowq redrive --from a --queue b", 2, "--from");
+    refused("rowq redrive --from '' --to b", 2, "--from");
     refused("rowq ls --cursor nonsense", 2, "cursor");
     for (const std::string command : {"rowq retry", "rowq cancel", "rowq delete"}) {
         refused(command, 2, "--all");
         refused(command + " --search ''", 2, "--search");
         refused(command + " 1 --queue default", 2, "--queue");
     }
-    refused("rowq redrive --dead-letter failed --to failed", 2, "--dead-letter");
-    refused("rowq redrive --dead-letter failed --to b 1 --limit 1", 2, "--limit");
+    refused("rowq redrive --from failed --to failed", 2, "--from");
+    refused("rowq redrive --from failed --to b 1 --limit 1", 2, "--limit");
     refused("rowq purge", 2, "--older-than");
     refused("rowq purge --older-than soon", 2, "--older-than");
     refused("rowq purge --older-than 1h", 2, "processed_at");

@@ -168,24 +168,12 @@ TEST_P(CliTest, exit_codes_are_outcomes) {
         (std::vector<std::string>{"65", "75", "3", "kill"}));
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 4);
     static_cast<void>(run("rowq push alive"));
-    const auto dead = run("rowq ls --state dead --dead-letter failed --json --payload");
+    const auto dead = run("rowq ls --queue failed --json --payload");
     EXPECT_EQ(std::count(dead.out.begin(), dead.out.end(), '\n'), 4) << dead.out << dead.err;
     EXPECT_EQ(dead.out.find("alive"), std::string::npos) << dead.out;
     EXPECT_NE(
-        dead.out.find(R"("payload":"kill","queue":"failed","state":"dead")"), std::string::npos)
+        dead.out.find(R"("payload":"kill","queue":"failed","state":"due")"), std::string::npos)
         << dead.out;
-}
-
-TEST_P(CliTest, ls_reads_a_separate_dead_letter_table) {
-    session().run("CREATE TABLE flat (id INTEGER PRIMARY KEY, payload TEXT)");
-    session().run("CREATE TABLE dead_letters (id INTEGER PRIMARY KEY, payload TEXT)");
-    session().run("INSERT INTO flat VALUES (1, 'a')");
-    session().run("INSERT INTO dead_letters VALUES (2, 'b')");
-    std::ofstream(folder / "flat.toml")
-        << "[[table]]\nname = \"flat\"\nid = \"id\"\npayload = \"payload\"\n";
-    const auto dead = run(
-        "rowq ls --config flat.toml --table flat --state dead --dead-letter dead_letters --json");
-    EXPECT_EQ(dead.out, "{\"id\":2,\"queue\":\"\",\"state\":\"dead\"}\n") << dead.err;
 }
 
 TEST_P(CliTest, events_are_json_lines_whatever_the_commands_write) {

@@ -74,7 +74,6 @@ TEST_P(DoctorCommandOnSqlite, examines_each_configured_table) {
     std::ofstream(folder / "rowq.toml")
         << "[[table]]\nname = 'absent'\nid = 'id'\npayload = 'payload'\n"
            "[[subscription]]\nexec = 'true'\nmax_attempts = 2\ndead_letter = 'failed'\n";
-    ASSERT_EQ(run("rowq push --queue failed dead").status, 0);
     const auto all = run("rowq doctor --json --max-due-age 0s --config rowq.toml");
     EXPECT_EQ(all.status, 1) << all.err;
     const auto reports = objects_in(all.out);

@@ -94,7 +94,7 @@ protected:
         succeed(worker + " --drain --exec 'echo again >> runs'");
         EXPECT_EQ(runs("again"), 0);
         EXPECT_EQ(rows(t.dead_rows), 1);
-        EXPECT_EQ(total("dead"), 1);
+        EXPECT_EQ(total("dead"), t.dead_letter.empty() ? 1 : 0);
 
         succeed("redrive --all " + t.redrive_options);
         EXPECT_EQ(rows("tasks WHERE " + t.is_new), 1);
@@ -117,7 +117,7 @@ protected:
              .push_options =
                  "--column aggregatetype=order --column aggregateid=7 --column type=paid",
              .dead_letter = "dead_events",
-             .redrive_options = "--dead-letter dead_events",
+             .redrive_options = "--from dead_events",
              .is_new = "aggregateid = '7' AND type = 'paid'",
              .dead_rows = "dead_events"});
     }
@@ -173,7 +173,7 @@ TEST_P(ExistingTables, laravel) {
                     " NOT NULL, reserved_at " + epoch + ", available_at " + epoch +
                     " NOT NULL, created_at " + epoch + " NOT NULL",
          .dead_letter = "failed",
-         .redrive_options = "--dead-letter failed --to default",
+         .redrive_options = "--from failed --to default",
          .is_new =
              "attempts = 0 AND reserved_at IS NULL AND available_at - created_at BETWEEN 0 AND 600",
          .is_running = "attempts = 1 AND reserved_at >= created_at",
@@ -193,7 +193,7 @@ TEST_P(ExistingTables, symfony_messenger) {
              seconds() + " NOT NULL, available_at " + seconds() + " NOT NULL, delivered_at " +
              seconds(),
          .dead_letter = "failed",
-         .redrive_options = "--dead-letter failed --to default",
+         .redrive_options = "--from failed --to default",
          .is_new = "queue_name = 'default' AND delivered_at IS NULL",
          .is_running = "delivered_at IS NOT NULL",
          .dead_rows = "tasks WHERE queue_name = 'failed' AND delivered_at IS NULL",

@@ -85,10 +85,11 @@ TEST_P(JobActions, dead_letters_need_no_destination) {
     ASSERT_EQ(
         run(work("--queue mail --drain --max-attempts 1 --dead-letter failed --exec false")).status,
         0);
-    expect(R"(rowq stats --dead-letter failed --json | grep -c '"dead":2')", 0, "1\n");
-    expect("rowq redrive --all --dead-letter failed", 0, "1 moved\n", "--to");
+    expect(R"(rowq stats --json | grep -c '"due":2')", 0, "1\n");
+    expect("rowq purge --older-than 0s --state dead", 0, "0 deleted\n");
+    expect("rowq redrive --from failed", 0, "1 moved\n", "--to");
     expect(ids_of("--queue mail"), 0, "1\n");
-    expect("rowq purge --older-than 0s --state dead --dead-letter failed", 0, "1 deleted\n");
+    expect(ids_of("--queue failed"), 0, "2\n");
 }
 
 TEST_P(JobActions, kinds_are_shown_and_select_jobs) {

@@ -24,7 +24,7 @@ ROWQ_CASES(Redrive, cross_section());
 TEST_P(Redrive, requeues_dead_letters_and_resets_attempts) {
     add_dead(3);
     session().run("UPDATE rowq_jobs SET retry_after = '2100-01-01 00:00:00.000000'");
-    const auto ended = run("rowq redrive --all --dead-letter failed --to again");
+    const auto ended = run("rowq redrive --all --from failed --to again");
     EXPECT_EQ(ended.status, 0) << ended.err;
     EXPECT_EQ(ended.out, "3 moved\n");
     EXPECT_EQ(ended.err, "");
@@ -36,27 +36,26 @@ TEST_P(Redrive, requeues_dead_letters_and_resets_attempts) {
     auto seen = lines("seen");
     std::ranges::sort(seen);
     EXPECT_EQ(seen, all);
-    EXPECT_EQ(
-        run("rowq redrive --all --dead-letter failed --to again --json").out, "{\"moved\":3}\n");
-    EXPECT_EQ(run("rowq redrive --all --dead-letter failed --to again").out, "0 moved\n");
+    EXPECT_EQ(run("rowq redrive --all --from failed --to again --json").out, "{\"moved\":3}\n");
+    EXPECT_EQ(run("rowq redrive --all --from failed --to again").out, "0 moved\n");
 }
 
 TEST_P(Redrive, respects_id_and_limit) {
     add_dead(5);
-    EXPECT_EQ(run("rowq redrive --dead-letter failed --to a 2 4 2").out, "2 moved\n");
+    EXPECT_EQ(run("rowq redrive --from failed --to a 2 4 2").out, "2 moved\n");
     EXPECT_EQ(
         session().column("SELECT payload FROM rowq_jobs WHERE queue = 'a' ORDER BY id"),
         (std::vector<std::string>{"2", "4"}));
-    EXPECT_EQ(run("rowq redrive --all --dead-letter failed --to b --limit 2").out, "2 moved\n");
+    EXPECT_EQ(run("rowq redrive --all --from failed --to b --limit 2").out, "2 moved\n");
     EXPECT_EQ(
         session().column("SELECT payload FROM rowq_jobs WHERE queue = 'b' ORDER BY id"),
         (std::vector<std::string>{"1", "3"}));
     for (const std::string id : {"4", "99", "5x", "x"}) {
-        const auto ended = run("rowq redrive --dead-letter failed --to c " + id);
+        const auto ended = run("rowq redrive --from failed --to c " + id);
         EXPECT_EQ(ended.status, 1) << id;
         EXPECT_TRUE(ended.err.starts_with("rowq: ")) << ended.err;
     }
-    const auto partly = run("rowq redrive --dead-letter failed --to c 5 4");
+    const auto partly = run("rowq redrive --from failed --to c 5 4");
     EXPECT_EQ(partly.status, 1);
     EXPECT_EQ(partly.out, "1 moved\n");
     EXPECT_NE(partly.err.find("1 of 2"), std::string::npos) << partly.err;
@@ -75,7 +74,7 @@ TEST_P(RedriveBesideWorkers, skips_running_jobs) {
         "exec " +
         work("--queue failed --exec 'echo $ROWQ_ID >>seen; until [ -e go ]; do sleep 0.01; done'"));
     ASSERT_TRUE(eventually_says("seen", 1));
-    const auto ended = run("rowq redrive --all --dead-letter failed --to again");
+    const auto ended = run("rowq redrive --all --from failed --to again");
     EXPECT_EQ(ended.out, "2 moved\n") << ended.err;
     EXPECT_EQ(session().column("SELECT id FROM rowq_jobs WHERE queue = 'failed'"), lines("seen"));
     std::ofstream(folder / "go") << "go";
@@ -128,8 +127,8 @@ TEST_P(Bulk, redrive_moves_rows_between_tables_without_a_queue_column) {
     session().run("INSERT INTO dead_letters (due, tries, lease, note, payload) VALUES"
                   " ('2100-01-01 00:00:00.000000', 4, NULL, 'n', 'a'), (NULL, 4, NULL, NULL, 'b'),"
                   " (NULL, 4, '2100-01-01 00:00:00.000000', 'n', 'leased')");
-    EXPECT_EQ(run(rowq + "redrive --dead-letter dead_letters 2").out, "1 moved\n");
-    const auto ended = run(rowq + "redrive --all --dead-letter dead_letters");
+    EXPECT_EQ(run(rowq + "redrive --from dead_letters 2").out, "1 moved\n");
+    const auto ended = run(rowq + "redrive --all --from dead_letters");
     EXPECT_EQ(ended.out, "1 moved\n") << ended.err;
     EXPECT_EQ(
         session().column("SELECT payload FROM dead_letters"), std::vector<std::string>{"leased"});
@@ -145,7 +144,7 @@ TEST_P(Bulk, redrive_moves_nothing_where_an_id_is_taken) {
     create_flat("dead_letters");
     session().run("INSERT INTO flat (payload) VALUES ('here')");
     session().run("INSERT INTO dead_letters (payload) VALUES ('a'), ('b')");
-    const auto ended = run(rowq + "redrive --all --dead-letter dead_letters");
+    const auto ended = run(rowq + "redrive --all --from dead_letters");
     EXPECT_EQ(ended.status, 1);
     EXPECT_NE(ended.err.find("a job in dead_letters has the same unique key"), std::string::npos)
         << ended.err;
@@ -166,7 +165,7 @@ TEST_P(BulkOnPostgres, redrive_loses_no_row_that_a_trigger_keeps_out) {
         "$$BEGIN IF new.payload = 'b' THEN RETURN NULL; END IF; RETURN new; END$$;"
         "CREATE TRIGGER keep_out BEFORE INSERT ON flat FOR EACH ROW EXECUTE FUNCTION keep_out()");
     session().run("INSERT INTO dead_letters (payload) VALUES ('a'), ('b')");
-    const auto ended = run(rowq + "redrive --all --dead-letter dead_letters");
+    const auto ended = run(rowq + "redrive --all --from dead_letters");
     EXPECT_EQ(ended.status, 1);
     EXPECT_NE(ended.err.find("none were moved"), std::string::npos) << ended.err;
     EXPECT_EQ(session().number("SELECT count(*) FROM dead_letters"), 2);

@@ -78,7 +78,7 @@ TEST_P(TableColumns, binary_ids_are_uuid_text_in_every_command) {
         succeeds(
             "work --queue a --drain --max-attempts 1 --dead-letter b --exec 'echo $ROWQ_ID; false'"),
         event_id + "\n");
-    succeeds("redrive --dead-letter b --to a " + event_id);
+    succeeds("redrive --from b --to a " + event_id);
     EXPECT_EQ(
         succeeds("work --queue a --drain --batch 2 --exec cat"),
         R"({"id":")" + event_id +

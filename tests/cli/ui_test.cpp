@@ -153,7 +153,8 @@ TEST_P(Ui, every_operation_works_as_documented) {
     const std::string filter = R"({"filter": {"error": "exit status 1: full"}, )";
     EXPECT_EQ(post("/jobs/redrive", filter + R"("dry_run": true})").at("count"), 3);
     EXPECT_EQ(post("/jobs/redrive", filter + R"("limit": 2, "to": "again"})").at("count"), 2);
-    EXPECT_EQ(post("/jobs/cancel", R"({"filter": {"queue": "again"}})").at("count"), 2);
+    EXPECT_EQ(post("/jobs/redrive", R"({"from": "again", "to": "back"})").at("count"), 2);
+    EXPECT_EQ(post("/jobs/cancel", R"({"filter": {"queue": "back"}})").at("count"), 2);
     EXPECT_EQ(post("/jobs/delete", R"({"filter": {"state": "dead"}})").at("count"), 1);
     EXPECT_EQ(
         post("/jobs/delete", R"({"filter": {"state": "cancelled", "kind": ""}})").at("count"), 2);

@@ -84,7 +84,7 @@ TEST_P(ScriptWorkflows, expire_in_a_queue_without_workers) {
     const auto worker = start_script_worker();
     expect_exit(6, push_and_wait + "--queue idle --expires 10ms true", "is expired");
     expect_exit(0, "rowq explain 1", "has expired");
-    expect_exit(0, "rowq redrive --dead-letter failed --state expired --limit 1", "1 moved");
+    expect_exit(0, "rowq redrive --state expired --limit 1", "1 moved");
 }
 
 TEST_P(ScriptWorkflows, resume_after_a_failure_waits_and_a_killed_worker) {

@@ -42,9 +42,9 @@ protected:
     [[nodiscard]] rowq::Table<void> work() const {
         return flat_work().queue("queue").processed_at("done").failed_at("failed");
     }
-    [[nodiscard]] Admin admin(const AnyTable& table, const std::string& dead_letter = "") {
+    [[nodiscard]] Admin admin(const AnyTable& table) {
         if (!inspector_) inspector_ = std::make_unique<Broker>(database().url(), options());
-        return {*inspector_, table, {dead_letter}};
+        return {*inspector_, table};
     }
 
     // Inserts the rows 1 to `rows`. The `values` may use the row's number i.
@@ -159,8 +159,6 @@ TEST_P(AdminJobs, each_job_has_one_state) {
     EXPECT_EQ(listed(jobs, {JobState::dead}), "8");
     EXPECT_EQ(listed(jobs, {.ids = {"7", 7, "7b", 99'999'999'999}}), "7");
     EXPECT_FALSE(jobs.show("7b"));
-    EXPECT_EQ(counted(admin(work(), "r")), "q 2/2/1/1/1, r 0/0/0/0/1");
-    EXPECT_EQ(listed(admin(work(), "r"), {JobState::dead}), "7 8");
 
     const auto info = jobs.info();
     EXPECT_TRUE(info.has_queues && info.has_dead_state && !info.has_control_tables);
@@ -199,8 +197,8 @@ TEST_P(AdminJobs, pages_are_complete_with_any_index) {
         {of("(queue, priority, due, id) WHERE done IS NULL AND failed IS NULL",
             "(queue, priority, due, id) WHERE done IS NULL AND failed IS NULL",
             "(done, failed, queue, priority, due)"),
-         admin(work().null_queue("b"), "a")},
-        {"(queue, done, failed, priority, due)", admin(work(), "b")},
+         admin(work().null_queue("b"))},
+        {"(queue, done, failed, priority, due)", admin(work())},
         {"(status, queue, priority, due, id)", admin(with_status)}};
     for (const auto& [index, jobs] : shapes) {
         SCOPED_TRACE(index);
@@ -322,39 +320,38 @@ TEST_P(AdminJobs, dead_letters_return_to_the_queue_that_they_left) {
     generate(5, "queue", "CASE WHEN i = 5 THEN 'a' ELSE 'failed' END");
     fail("id = 1", "boom", R"(,"queue":"a")");
     fail("id IN (2, 4)", "boom", R"(,"queue":"b")");
-    const Admin jobs = admin(work(), "failed");
-    EXPECT_EQ(grouped(jobs), "=1 in failed, boom=3 in failed");
+    const Admin jobs = admin(work());
+    EXPECT_EQ(counted(jobs), "a 1/0/0/0/0, failed 4/0/0/0/0");
+    EXPECT_EQ(jobs.purge(0s, {.state = JobState::dead}), 0);
+    EXPECT_EQ(jobs.redrive({.all = true}), 0);
     EXPECT_EQ(
-        jobs.delete_all({.fingerprint = error_fingerprint("", "boom")}, {.dry_run = true}), 3);
-    EXPECT_EQ(jobs.show(1).value().job.attempt, 3);
-    EXPECT_EQ(jobs.cancel_all({.all = true}, {.dry_run = true}), 1);
-    EXPECT_EQ(jobs.purge(1h, {.state = JobState::dead, .ids = {3, 4}}), 1);
-    EXPECT_EQ(jobs.redrive({.all = true}), 2);
-    EXPECT_EQ(counted(jobs), "a 2/0/0/0/0, b 1/0/0/0/0, failed 0/0/0/0/1");
-    EXPECT_TRUE(is_rejected([&] { jobs.redrive({.all = true}, {}, "failed"); }));
-    EXPECT_EQ(jobs.redrive({.all = true}, {}, "b"), 1);
-    EXPECT_EQ(listed(jobs, {.queue = "b"}), "2 3");
+        jobs.redrive_from(
+            "failed", {.fingerprint = error_fingerprint("", "boom")}, {.dry_run = true}),
+        3);
+    EXPECT_EQ(jobs.redrive_from("failed", {.ids = {4, 5}}), 1);
+    EXPECT_EQ(jobs.redrive_from("failed"), 2);
+    EXPECT_EQ(counted(jobs), "a 2/0/0/0/0, b 2/0/0/0/0, failed 1/0/0/0/0");
+    EXPECT_TRUE(is_rejected([&] { jobs.redrive_from("failed", {}, {}, "failed"); }));
+    EXPECT_TRUE(is_rejected([&] { jobs.redrive_from("failed", {.queue = "a"}); }));
+    EXPECT_TRUE(is_rejected([&] { jobs.redrive_from(""); }));
+    EXPECT_EQ(jobs.redrive_from("failed", {}, {}, "b"), 1);
+    EXPECT_EQ(listed(jobs, {.queue = "b"}), "2 3 4");
 }
 
-TEST_P(AdminJobs, a_dead_letter_table_counts_as_part_of_the_table) {
+TEST_P(AdminJobs, only_a_redrive_reaches_a_dead_letter_table) {
     create_work();
     create_work("dead_letters");
     generate(5, "payload", "'x'");
     fail("id > 2", "boom");
     session().run("INSERT INTO dead_letters SELECT * FROM work WHERE id > 1");
     session().run("DELETE FROM work WHERE id > 1");
-    const Admin jobs = admin(flat_work(), "dead_letters");
-    EXPECT_EQ(counted(jobs), " 1/0/0/0/4");
-    EXPECT_EQ(grouped(jobs), "=1 in , boom=3 in ");
-    EXPECT_EQ(
-        jobs.delete_all({.fingerprint = error_fingerprint("", "boom")}, {.dry_run = true}), 3);
-    EXPECT_EQ(listed(jobs, {}, 2), "1 2 3 4 5");
-    EXPECT_EQ(jobs.show(2).value().job.state, JobState::dead);
-    EXPECT_EQ(jobs.redrive({.ids = {1, 3}}), 1);
-    EXPECT_EQ(jobs.delete_all({.ids = {4}}), 1);
-    EXPECT_EQ(jobs.purge(1h, {JobState::dead}), 1);
-    EXPECT_EQ(listed(jobs, {JobState::due}), "1 3");
-    EXPECT_EQ(listed(jobs, {JobState::dead}), "2");
+    const Admin jobs = admin(flat_work());
+    EXPECT_EQ(listed(jobs, {}), "1");
+    EXPECT_TRUE(is_rejected([&] { jobs.redrive({.all = true}); }));
+    EXPECT_EQ(jobs.redrive_from("dead_letters", {.ids = {1, 3}}), 1);
+    EXPECT_EQ(jobs.redrive_from("dead_letters", {.fingerprint = error_fingerprint("", "boom")}), 2);
+    EXPECT_EQ(listed(jobs, {JobState::due}), "1 3 4 5");
+    EXPECT_EQ(session().one("SELECT id FROM dead_letters"), "2");
 }
 
 TEST_P(AdminJobs, text_ids_and_a_last_error_column_work) {

@@ -212,8 +212,8 @@ TEST_P(Doctor, finds_nothing_in_new_tables_and_explains_their_statements) {
     if (!advisory()) tables.push_back(initialize(strategy(), "ordered", Ordering::queue));
     for (const auto& table : tables) {
         Broker own = broker();
-        const Admin admin(own, table, {.dead_letter = "failed"});
-        const auto diagnosis = examine(Admin(own, table));
+        const Admin admin(own, table);
+        const auto diagnosis = examine(admin);
         EXPECT_EQ(diagnosis.own_problems(), "");
         EXPECT_FALSE(diagnosis.has("skipped"));
         expect_plans_of_all_queries(admin);
@@ -277,10 +277,6 @@ TEST_P(DoctorOnEachDatabase, reports_a_table_that_is_missing_or_not_as_described
 
     const auto wrong = examine_at(database().url(), jobs().failed_at("died_at"));
     EXPECT_TRUE(wrong.has("error invalid_setup", "died_at"));
-
-    Broker own = broker();
-    const Admin admin(own, jobs({.queue = false}), {.dead_letter = "no_dead_letters"});
-    EXPECT_TRUE(examine(admin).has("error invalid_setup", "dead letter"));
 }
 
 TEST_P(DoctorOnEachDatabase, reports_an_unreachable_database) {

@@ -335,13 +335,13 @@ TEST_P(Drill, two_of_five_jobs_die_with_or_without_a_history) {
     EXPECT_EQ(warnings_of(admin(), {.max_dead_percent = 40}), "");
 }
 
-TEST_P(DrillOnPostgres, dead_letters_count_until_they_are_deleted) {
+TEST_P(DrillOnPostgres, deaths_count_until_their_dead_letters_are_deleted) {
     keep_history();
     work_with([](const std::string&) { return dead_letter(); }).dead_letter("failed");
     await_records("outcome = 'dead'", 50);
     expect_finding("jobs_dying", "[dead=50]");
     workers.reset();
-    admin().delete_all({.state = JobState::dead});
+    admin().delete_all({.queue = "failed"});
     EXPECT_EQ(warnings_of(admin(), {}), "");
 }
 

@@ -146,7 +146,7 @@ TEST_P(DuplicatePushes, get_the_result_of_the_existing_job_or_are_refused) {
     }
 }
 
-class StoredDeadLetters : public Endings {
+class DeadLetterMoves : public Endings {
 protected:
     void kill_job_in(Text queue, Text destination) {
         const auto before = recorder->count(Event::Type::settled);
@@ -157,51 +157,47 @@ protected:
         ASSERT_TRUE(eventually_reported(Event::Type::settled, before + 1));
         workers.reset();
     }
-    void expect_dead(const std::vector<Id>& ids) {
-        std::int64_t counted = 0;
-        for (const auto& queue : admin().stats().queues) {
-            counted += queue.dead.value;
-            EXPECT_EQ(queue.due.value, 0);
-        }
-        EXPECT_EQ(counted, std::ssize(ids));
-        EXPECT_EQ(admin().list({.filter = {.state = JobState::dead}}).jobs.size(), ids.size());
-        for (const auto& id : ids) {
-            const auto explained = admin().explain(id);
-            EXPECT_EQ(explained.job.value().state, JobState::dead);
-            EXPECT_EQ(explained.reasons.at(0).code, "dead");
-        }
-    }
 };
-ROWQ_CASES(StoredDeadLetters, cases_of(ClaimStrategy::lease));
+ROWQ_CASES(DeadLetterMoves, cases_of(ClaimStrategy::lease));
 
-TEST_P(StoredDeadLetters, are_known_to_all_readers_after_their_workers_have_gone) {
-    std::vector<Id> ids;
-    for (const auto* destination : {"failed", "it's over"}) {
-        ids.push_back(publisher->push("x").id);
-        kill_job_in("q", destination);
-        expect_dead(ids);
-    }
-    EXPECT_EQ(admin().error_groups().size(), 1U);
-    EXPECT_EQ(admin().redrive({.all = true}), 2);
-    EXPECT_EQ(rows("jobs WHERE queue = 'q'"), 2);
+TEST_P(DeadLetterMoves, leave_the_jobs_of_their_destination_alive) {
+    const auto moved = publisher->push("x").id;
+    Publisher<std::string>(*console, table, "live").push("has never run");
+    kill_job_in("q", "live");
+    EXPECT_EQ(admin().purge(0s, {.state = JobState::dead}), 0);
+    EXPECT_EQ(rows("jobs WHERE queue = 'live'"), 2);
+    for (const auto& queue : admin().stats().queues) EXPECT_EQ(queue.dead.value, 0);
+    EXPECT_EQ(admin().error_groups().size(), 0U);
+    const auto job = admin().explain(moved).job.value();
+    EXPECT_EQ(job.state, JobState::due);
+    EXPECT_EQ(job.errors.at(0).queue, "q");
+    EXPECT_EQ(admin().redrive_from("live"), 1);
+    EXPECT_EQ(admin().show(moved).value().job.queue, "q");
 }
 
-TEST_P(StoredDeadLetters, include_tables_unless_they_are_dropped_or_shared) {
-    session().run("DROP TABLE jobs; DELETE FROM rowq_tables");
-    for (const auto* name : {"jobs", "dead1", "dead2"}) create_table(database(), name);
-    table = jobs({.queue = false});
-    for (const int id : {1, 2}) {
-        add({.id = id});
-        kill_job_in("", "dead" + std::to_string(id));
-    }
-    expect_dead({1, 2});
-    session().run("DROP TABLE dead1");
-    expect_dead({2});
-    session().run("INSERT INTO rowq_dead_letters VALUES ('other', 'dead2', 1)");
-    expect_dead({});
-    expect_error(ErrorCode::invalid_config, "dead2", [&] { return admin().erase({.ids = {2}}); });
-    const Admin naming(*console, table, {.dead_letter = "dead2"});
-    EXPECT_EQ(naming.erase({.ids = {2}}).erased, std::vector<Id>{2});
+TEST_P(DeadLetterMoves, are_undone_by_a_redrive_that_keeps_the_steps_and_revives_the_dependents) {
+    int charges = 0, runs_so_far = 0;
+    const auto parent = push("parent"), child = push("child", {.after = {parent}});
+    const auto drain = [&] {
+        const auto handler = [&](Text job, const Delivery& delivery) {
+            if (job == "child") return ack();
+            Workflow(delivery).step("charge", [&] { ++charges; });
+            return ++runs_so_far < 3 ? dead_letter() : ack();
+        };
+        auto worker = broker();
+        worker.subscribe(table, "q", handler).dead_letter("failed").drain();
+        worker.run();
+    };
+    drain();
+    EXPECT_EQ(client->result(parent).state, ResultState::dead);
+    EXPECT_EQ(client->result(child).state, ResultState::dead);
+    EXPECT_EQ(admin().redrive_from("failed"), 1);
+    drain();
+    EXPECT_EQ(charges, 1);
+    EXPECT_EQ(admin().redrive_from_step(parent, "charge", false, "failed").size(), 1U);
+    drain();
+    EXPECT_EQ(charges, 2);
+    EXPECT_EQ(client->result(child).state, ResultState::done);
 }
 
 class DeathHooks : public Endings {

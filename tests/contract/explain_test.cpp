@@ -66,9 +66,7 @@ protected:
             base.failed_at("failed_at").last_error("last_error").errors("history");
         return lease() ? described.locked_by("locked_by") : described;
     }
-    [[nodiscard]] Admin admin(const AdminOptions& admin_options = {}) const {
-        return {*operator_broker, table, admin_options};
-    }
+    [[nodiscard]] Admin admin() const { return {*operator_broker, table}; }
     [[nodiscard]] Explanation explain(const Id& id) const { return admin().explain(id); }
     void create_control_tables() { migrate(*operator_broker, {.table = "jobs"}); }
     void update(int id, const std::string& assignments) {
@@ -229,19 +227,6 @@ TEST_P(ExplainRows, names_the_head_of_a_fifo_group) {
     update(2, "status = 'dead'");
     EXPECT_EQ(head_of(1), "none");
     EXPECT_EQ(head_of(3), "2 dead");
-}
-
-TEST_P(ExplainRows, finds_dead_letters_in_a_queue_or_a_table) {
-    add({.id = 1, .queue = "failed"});
-    const auto in_queue = admin({.dead_letter = "failed"}).explain(1);
-    EXPECT_EQ(reason_codes(in_queue), "dead");
-    EXPECT_PRED2(explanation_mentions, in_queue.reasons[0].fix, "--dead-letter failed");
-
-    create_table(database(), "dead_jobs");
-    insert(session(), {.id = 2}, "dead_jobs");
-    table = jobs({.queue = false});
-    EXPECT_EQ(reason_codes(explain(2)), "missing");
-    EXPECT_EQ(reason_codes(admin({.dead_letter = "dead_jobs"}).explain(2)), "dead");
 }
 
 TEST_P(ExplainRows, works_with_binary_uuids_and_epoch_times) {
@@ -449,14 +434,11 @@ TEST_P(ExplainOnPostgres, names_undecodable_jobs) {
     add({.id = 2});
     session().run("UPDATE jobs SET payload = NULL");
     const auto bare = jobs({.retry_after = false});
-    subscribe_blocked().max_attempts(3).dead_letter("failed");
+    subscribe_blocked().max_attempts(3);
     workers->subscribe(bare, "skips", [](const std::string&) {});
     workers->start();
-    EXPECT_PRED2(
-        explanation_mentions, await_reasons(2, "dead undecodable").fix, "--dead-letter failed");
+    await_reasons(2, "dead undecodable");
     await_reasons(1, "undecodable");
-    workers.reset(); // the dead letter stays known
-    EXPECT_EQ(reason_codes(explain(2)), "dead undecodable");
 }
 
 TEST_P(ExplainOnPostgres, takes_the_order_by_key_from_heartbeats) {

@@ -151,20 +151,6 @@ TEST_P(Operating, an_interrupted_job_does_not_move_to_a_process_that_reads_the_r
     EXPECT_EQ(recorder->count(Event::Type::started), 1U);
 }
 
-TEST_P(Operating, cancel_leaves_dead_letters_alone) {
-    add({.id = 1, .queue = "failed"});
-    EXPECT_EQ(Admin(console(), jobs(), {"failed"}).cancel(1), CancelResult::finished);
-    create_table(database(), "graves");
-    insert(session(), {.id = 1}, "graves");
-    insert(session(), {.id = 2}, "graves");
-    const Admin both(console(), jobs({.queue = false}), {"graves"});
-    EXPECT_EQ(error_of([&] { both.delete_job(1); }).value().code(), ErrorCode::invalid_config);
-    EXPECT_EQ(both.cancel(2), CancelResult::finished);
-    EXPECT_EQ(both.delete_job(2), CancelResult::deleted);
-    EXPECT_TRUE(error_of([&] { both.delete_all({.error = ""}); }));
-    EXPECT_EQ(count(), 1);
-}
-
 TEST_P(Operating, cancel_and_remove_need_no_worker_for_a_waiting_job) {
     insert_range(session(), 1, 3);
     EXPECT_EQ(admin().cancel(1), CancelResult::cancelled);
@@ -943,11 +929,10 @@ TEST_P(DeadLetterNames, must_differ_from_the_queue_as_its_column_compares_them) 
         };
         EXPECT_EQ(start(column.same).code(), ErrorCode::invalid_config) << column.type;
         EXPECT_EQ(start(column.other).text(), "accepted") << column.type;
-        session().run("DELETE FROM rowq_dead_letters"); // the two queues now swap their roles
-        const Admin operator_of(console(), tasks, {"cafe"});
-        EXPECT_TRUE(error_of([&] { operator_of.redrive({.all = true}, {}, column.same); }))
+        const Admin operator_of(console(), tasks);
+        EXPECT_TRUE(error_of([&] { operator_of.redrive_from("cafe", {}, {}, column.same); }))
             << column.type;
-        EXPECT_EQ(operator_of.redrive({.all = true}, {}, column.other), 0) << column.type;
+        EXPECT_EQ(operator_of.redrive_from("cafe", {}, {}, column.other), 0) << column.type;
     }
 }
 
@@ -965,8 +950,8 @@ TEST_P(DeadLetterNames, must_not_be_another_spelling_of_the_job_table) {
             .dead_letter(name);
         const auto error = start_error(worker);
         EXPECT_TRUE(error && error->code() == ErrorCode::invalid_config) << name;
-        const Admin operator_of(console(), jobs({.queue = false}), {name});
-        EXPECT_TRUE(error_of([&] { operator_of.delete_all({.state = JobState::dead}); })) << name;
+        const Admin operator_of(console(), jobs({.queue = false}));
+        EXPECT_TRUE(error_of([&] { operator_of.redrive_from(name); })) << name;
     }
 }
 

@@ -572,8 +572,8 @@ TEST_P(UniqueKeys, a_dead_letter_frees_the_key_and_redriven_jobs_take_turns) {
             .drain();
         worker.run();
     }
-    const Admin admin(*pushing, jobs(), {.dead_letter = "dead"});
-    EXPECT_EQ(admin.redrive({.all = true}, {}, "q"), 2);
+    const Admin admin(*pushing, jobs());
+    EXPECT_EQ(admin.redrive_from("dead", {}, {}, "q"), 2);
     EXPECT_EQ(count("queue = 'q' AND unique_slot > 1"), 2);
     EXPECT_EQ(drain(jobs()).size(), 2U);
 }

@@ -815,34 +815,6 @@ TEST_P(WorkflowRowSecurity, a_hidden_job_is_not_taken_for_a_deleted_one) {
     EXPECT_EQ(promises("signal:%"), 1);
 }
 
-TEST_P(WorkflowRowSecurity, a_forbidden_dead_letter_table_is_not_taken_for_an_empty_one) {
-    client->send_signal(push("x"), "s");
-    drop_privileges();
-    session().run(
-        "CREATE TABLE letters AS SELECT * FROM jobs; DELETE FROM jobs WHERE id = 1; DELETE FROM rowq_promises WHERE owner = 'job:1'");
-    session().run("INSERT INTO rowq_dead_letters VALUES ('jobs', 'letters', 1)");
-    prune();
-    EXPECT_EQ(promises("signal:%"), 1);
-}
-
-TEST_P(WorkflowLocks, retention_does_not_miss_a_dead_letter_that_moves_back) {
-    client->send_signal(publisher->push("x").id, "s");
-    create_standard_table(*console, {.name = "letters"});
-    session().run("INSERT INTO rowq_dead_letters VALUES ('jobs', 'letters', 1)");
-    const auto transfer = [&](Text from, Text to) {
-        const auto columns = "id, queue, payload, created_at";
-        session().run(fmt::format(
-            "INSERT INTO {1} ({2}) SELECT {2} FROM {0}; DELETE FROM {0}", from, to, columns));
-    };
-    int nth = 0;
-    do
-        transfer("jobs", "letters"),
-            session().run("UPDATE rowq_promises SET check_us = 0 WHERE owner LIKE 'signal:%'");
-    while (interrupt(
-        ++nth, [&] { prune(); }, [&] { transfer("letters", "jobs"); }));
-    EXPECT_EQ(promises("signal:%"), 1);
-}
-
 TEST_P(WorkflowLocks, retention_spares_a_name_that_was_pruned_and_renewed_meanwhile) {
     client->open_job_group("g");
     client->send_event("e", "", 0s);

@@ -475,29 +475,23 @@ TEST_P(WorkflowsOnLeases, retention_removes_everything_but_only_when_nothing_nee
         0U);
 }
 
-TEST_P(WorkflowsOnLeases, a_job_in_a_dead_letter_table_keeps_its_steps_whoever_prunes) {
+TEST_P(WorkflowsOnLeases, steps_are_refused_with_a_dead_letter_table) {
     session().run("DROP TABLE jobs; DELETE FROM rowq_tables");
     for (const auto* name : {"jobs", "dead"}) create_table(database(), name);
     add({.id = 1});
     const auto described = jobs({.queue = false});
-    const auto handler = [](Text, const Delivery& delivery) {
-        Workflow(delivery).step("charge", [] {});
+    const auto handler = [&](Text, const Delivery& delivery) {
+        expect_error(ErrorCode::invalid_config, "dead-letter table dead, because", [&] {
+            Workflow(delivery).step("charge", [&] { ++runs; });
+            return 0;
+        });
         return dead_letter();
     };
-    auto first = broker();
-    first.subscribe(described, handler).max_attempts(1).dead_letter("dead").drain();
-    first.run();
-    const auto steps_after_pruning = [&] {
-        session().run("UPDATE rowq_promises SET check_us = 0 WHERE owner = 'steps:1'");
-        auto other = broker();
-        other.subscribe(described, handler);
-        other.start();
-        EXPECT_TRUE(eventually([&] { return rows("rowq_promises WHERE check_us = 0") == 0; }));
-        return rows("rowq_promises WHERE owner = 'steps:1'");
-    };
-    EXPECT_EQ(steps_after_pruning(), 1);
-    session().run("DROP TABLE dead");
-    EXPECT_EQ(steps_after_pruning(), 0);
+    auto worker = broker();
+    worker.subscribe(described, handler).max_attempts(1).dead_letter("dead").drain();
+    worker.run();
+    EXPECT_EQ(runs, 0);
+    EXPECT_EQ(rows("dead"), 1);
 }
 
 TEST_P(Workflows, a_follow_is_not_dropped_for_a_job_that_may_skip_its_work) {

@@ -281,12 +281,12 @@ std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(
     const bool has_groups = table.has(detail::Role::queue);
     const auto dead_letters = table.named(described.dead_letter);
     const sql::JobView view{{dialect, table, catalog}};
-    const sql::JobView moved{
-        {dialect, has_groups ? table : dead_letters, catalog},
-        has_groups && !described.dead_letter.empty() ? std::set{described.dead_letter}
-                                                     : std::set<std::string>(),
-        !has_groups};
-    add("redrive", sql::redrive_statements(moved, {}, view.t, true));
+    const sql::JobView source{
+        .t = {dialect, has_groups ? table : dead_letters, catalog},
+        .is_redrive_source = !has_groups || !described.dead_letter.empty()};
+    JobFilter filter;
+    if (has_groups && source.is_redrive_source) filter.queue = described.dead_letter;
+    add("redrive", sql::redrive_statements(source, filter, view.t, true));
     if (table.has(detail::Role::processed_at))
         add("purge", sql::delete_statements(view, {.state = JobState::done}, Timestamp{}));
     return named;

@@ -91,7 +91,6 @@ def rows(record):
         "rowq_limits": 3,
         "rowq_schedules": 3,  # a retired schedule keeps its row
         "rowq_cancel_requests": 0,
-        "rowq_dead_letters": 0,
         "rowq_death_hooks": 0,
         "rowq_history_settings": 0,
         "rowq_maintenance_leases": 15,  # for each sort of process, and some that have expired

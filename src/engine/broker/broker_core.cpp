@@ -311,7 +311,7 @@ void BrokerCore::start() {
     const std::lock_guard lock(mutex_);
     consume::SharedPools pools;
     auto opened = open_all(pools);
-    if (options_.use_control_tables) component_->store_death_rules();
+    if (options_.use_control_tables) component_->withdraw_old_death_hooks();
     open_services(opened);
     freeze_options();
     consumers_ = std::move(opened);

@@ -45,8 +45,8 @@ public:
     virtual void record_in(const TableSpec& table, std::shared_ptr<history::Recorder> recorder) = 0;
     [[nodiscard]] virtual consume::RecallAttempts recall_for(
         const consume::SubscriptionConfig& config) = 0;
-    // Stores what other processes must know about the subscriptions, apart from their declarations.
-    virtual void store_death_rules() = 0;
+    // Withdraws the stored death hooks of the kinds that the subscriptions handle without one.
+    virtual void withdraw_old_death_hooks() = 0;
     virtual void replay_after_steps(bool enabled) = 0; // see TestBroker; thread safe
     // The broker starts these with its own, and stops them after the last settlement.
     [[nodiscard]] virtual std::vector<runtime::Service*> services() = 0;

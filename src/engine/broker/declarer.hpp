@@ -1,7 +1,7 @@
 // Stores the limits, schedules and death hooks that a broker declares, by the rule in control/declarations.hpp.
 #pragma once
 
-#include "engine/control/death_rules.hpp"
+#include "engine/control/death_hooks.hpp"
 #include "engine/cron/schedule_changes.hpp"
 #include "foundation/runtime/service.hpp"
 

@@ -4,7 +4,7 @@
 #include "engine/consume/job.hpp"
 #include "engine/consume/job_policy.hpp"
 #include "engine/consume/worker_limit.hpp"
-#include "engine/control/death_rules.hpp"
+#include "engine/control/death_hooks.hpp"
 #include "engine/control/transitions.hpp"
 #include "model/table/description.hpp"
 

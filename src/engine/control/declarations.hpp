@@ -6,7 +6,7 @@
 // An empty digest matches no declaration, so the winner replaces that row.
 #pragma once
 
-#include "storage/sql/control/death_rules.hpp"
+#include "storage/sql/control/death_hooks.hpp"
 
 #include <rowq/job_info.hpp>
 #include <rowq/limit.hpp>

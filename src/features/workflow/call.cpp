@@ -9,8 +9,17 @@ OpenGate::OpenGate(Run& run, const CallName& call) : gate_(run.gate) {
             "one job would end the run of all: handle such jobs one at a time");
     if (call.is_wait()) run.store.require_waiting();
     // Without steps, these two waits need nothing from an earlier run.
-    if (call.type != CallName::Type::jobs && call.type != CallName::Type::job_group)
+    if (call.type != CallName::Type::jobs && call.type != CallName::Type::job_group) {
         run.store.require_steps();
+        // Retention deletes the steps of a job that has left its table.
+        if (!run.context->dead_letter.empty() &&
+            !run.store.described().moves_dead_letters_to_queue())
+            run.store.reject(
+                "a job with steps cannot move to the dead-letter table " +
+                run.context->dead_letter +
+                ", because it would lose its steps there: mark dead jobs in place, or describe a "
+                "queue column and name a dead-letter queue");
+    }
     run.store.require_right_to_mark();
     gate_.enter(call);
 }

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "engine/consume/subscription_config.hpp"
-#include "engine/control/death_rules.hpp"
+#include "engine/control/death_hooks.hpp"
 #include "features/workflow/store.hpp"
 
 namespace rowq::detail::workflow {

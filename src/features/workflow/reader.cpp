@@ -36,10 +36,10 @@ std::vector<Id> Reader::ids_of(const Names& keys) const {
     return ids;
 }
 
-StoredJobs Reader::jobs(const Names& keys, std::string_view dead_letter_table) {
+StoredJobs Reader::jobs(const Names& keys) {
     StoredJobs found;
     for_each_page(ids_of(keys), [&](auto page) {
-        found.merge(store_.read_jobs(read(sql::select_jobs(sql_, page, {}, dead_letter_table))));
+        found.merge(store_.read_jobs(read(sql::select_jobs(sql_, page))));
     });
     return found;
 }

@@ -21,7 +21,7 @@ public:
     explicit Reader(Store& store, db::Transaction* in = nullptr) : store_(store), in_(in) {}
 
     [[nodiscard]] db::Result read(const sql::Statement& statement);
-    [[nodiscard]] StoredJobs jobs(const Names& keys, std::string_view dead_letter_table = {});
+    [[nodiscard]] StoredJobs jobs(const Names& keys);
     // False if row-level security applies, so that a job that is not found may exist.
     [[nodiscard]] bool sees_all_jobs();
     struct WaitingJobs {

@@ -71,28 +71,25 @@ bool Resolver::is_usable(Time now) try {
     return false;
 }
 
-void Resolver::store(DeathRules rules) {
-    rules_ = std::move(rules);
-    store_rules();
+void Resolver::withdraw_hooks_of(std::set<sql::HookedKind> kinds) {
+    kinds_without_hook_ = std::move(kinds);
+    withdraw_hooks_once();
 }
 
-void Resolver::store_rules() {
-    if (has_stored_rules_ || (rules_.dead_letters.empty() && rules_.kinds_without_hook.empty()))
-        return;
-    attempt("store the worker's dead letters and death hooks", [&] {
+void Resolver::withdraw_hooks_once() {
+    if (has_withdrawn_hooks_ || kinds_without_hook_.empty()) return;
+    attempt("withdraw the death hooks that no process declares", [&] {
         const auto database = store_->database();
         control::Schema schema(*database, store_->described().name(), 500ms);
-        if (!control::store_dead_letters(schema, rules_.dead_letters)) return;
-        if (!rules_.kinds_without_hook.empty())
-            withdraw_old_hooks(schema.read(sql::select_death_hooks(schema.statements())));
-        has_stored_rules_ = true;
+        if (schema.locate(sql::death_hooks_table) != control::TableAccess::readable) return;
+        withdraw_old_hooks(schema.read(sql::select_death_hooks(schema.statements())));
+        has_withdrawn_hooks_ = true;
     });
 }
 
 // A process that still declared a hook when this one started may have ended since.
 void Resolver::recheck_hooks() {
-    if (rules_.kinds_without_hook.empty() || !stored_hooks_.is_due(store_->timeline().now()))
-        return;
+    if (kinds_without_hook_.empty() || !stored_hooks_.is_due(store_->timeline().now())) return;
     attempt("withdraw the death hooks that no process declares", [&] {
         const auto select = sql::select_death_hooks(store_->statements().control());
         withdraw_old_hooks(Store::read_briefly(select, stored_hooks_));
@@ -104,7 +101,7 @@ void Resolver::recheck_hooks() {
 void Resolver::withdraw_old_hooks(const db::Result& stored) {
     std::vector<sql::HookedKind> unwanted;
     for (const auto& [kind, hook] : control::read_death_hooks(stored)) {
-        if (rules_.kinds_without_hook.contains(kind)) unwanted.push_back(kind);
+        if (kinds_without_hook_.contains(kind)) unwanted.push_back(kind);
     }
     if (unwanted.empty()) return;
     const auto database = store_->database();
@@ -163,7 +160,7 @@ Resolver::Time Resolver::resolve_due(Time now) {
 }
 
 bool Resolver::poll(bool checks_all_timeouts) {
-    store_rules();
+    withdraw_hooks_once();
     recheck_hooks();
     std::unique_lock lock(mutex_);
     // The poll's answer may be older than the wait that has set the timer.

@@ -8,7 +8,7 @@
 //   maintains the table checks one page of waits every five seconds. If several do, they take turns.
 #pragma once
 
-#include "engine/control/death_rules.hpp"
+#include "engine/control/death_hooks.hpp"
 #include "features/workflow/retention.hpp"
 #include "features/workflow/wake_pass.hpp"
 #include "foundation/runtime/service.hpp"
@@ -17,12 +17,6 @@
 #include <rowq/observer.hpp>
 
 namespace rowq::detail::workflow {
-
-// What the subscriptions of one process do when a job dies; see control/death_rules.hpp.
-struct DeathRules {
-    std::vector<sql::DeadLetter> dead_letters;
-    std::set<sql::HookedKind> kinds_without_hook;
-};
 
 // Thread safe.
 class Resolver {
@@ -36,8 +30,9 @@ public:
         const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
         std::shared_ptr<Store> store, Callbacks callbacks);
 
-    // Call before the services start. If that fails, each poll tries again.
-    void store(DeathRules rules);
+    // Withdraws the stored death hooks of the kinds that this process handles without one; see
+    // control/death_hooks.hpp. Call before the services start. If that fails, each poll tries again.
+    void withdraw_hooks_of(std::set<sql::HookedKind> kinds);
     [[nodiscard]] std::array<runtime::Service*, 2> services() { return {&resolving_, &pruning_}; }
 
     // Call after committing a wake-up. `timeout`: that of a wait that has just begun.
@@ -51,7 +46,7 @@ private:
     using Time = runtime::Time;
 
     [[nodiscard]] bool is_usable(Time now);
-    void store_rules();
+    void withdraw_hooks_once();
     void recheck_hooks();
     void withdraw_old_hooks(const db::Result& stored); // of sql::select_death_hooks()
     // Returns false if `work` has failed.
@@ -76,8 +71,8 @@ private:
     control::PolledRead next_promise_check_; // for pruning_
 
     std::mutex pass_mutex_; // held during a step; guards the next members
-    DeathRules rules_;
-    bool has_stored_rules_ = false;
+    std::set<sql::HookedKind> kinds_without_hook_;
+    bool has_withdrawn_hooks_ = false;
     control::PolledRead agenda_, stored_hooks_;
     Time next_search_ = {};
     std::size_t changes_ = 0;

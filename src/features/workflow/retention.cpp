@@ -1,7 +1,5 @@
 #include "features/workflow/retention.hpp"
 
-#include "engine/control/death_rules.hpp"
-#include "engine/control/shared_state.hpp"
 #include "features/workflow/reader.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/workflow/job_groups.hpp"
@@ -28,24 +26,10 @@ std::map<std::string, Timestamp> needed_jobs(Store& store, Reader& reader, const
     std::map<std::string, Timestamp> needed;
     if (jobs.empty()) return needed;
     const auto now = store.now();
-    const auto add_rows = [&](std::string_view table) {
-        for (const auto& [job, row] : reader.jobs(jobs, table)) {
-            if (store.may_run_again(row)) needed[job] = now + idle_recheck_interval;
-        }
-    };
-    add_rows("");
-    bool sees_all = reader.sees_all_jobs();
-    // Jobs in a dead-letter table keep their steps, because a redrive resumes them.
-    auto dead_letter_tables = control::read_dead_letters(
-        store.read(sql::select_dead_letters(store.statements().control())));
-    std::erase_if(dead_letter_tables, [](const auto& one) { return !one.is_table; });
-    for (const auto& table : dead_letter_tables) try {
-            add_rows(table.name);
-        } catch (const Error& error) {
-            if (!control::is_unavailable(error)) throw;
-            sees_all &= error.cause() != ErrorCause::permission_denied; // or else it was dropped
-        }
-    if (!dead_letter_tables.empty()) add_rows(""); // a redrive may have moved a job back meanwhile
+    for (const auto& [job, row] : reader.jobs(jobs)) {
+        if (store.may_run_again(row)) needed[job] = now + idle_recheck_interval;
+    }
+    const bool sees_all = reader.sees_all_jobs();
     Names owners;
     for (const auto& job : jobs) owners.push_back(owner::of(owner::job, job));
     const auto results = reader.promises(owners);

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "engine/control/claim_guard.hpp"
-#include "engine/control/death_rules.hpp"
+#include "engine/control/death_hooks.hpp"
 #include "features/workflow/reader.hpp"
 
 namespace rowq::detail::workflow {

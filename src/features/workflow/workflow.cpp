@@ -59,17 +59,12 @@ void require_deadlines(Store& store) {
             "`expires` counts from when a job's first attempt was due: describe an attempt column, or set the deadline in the push");
 }
 
-// Broker::check() may have added the subscription before.
-void add_death_rules(const consume::SubscriptionConfig& config, DeathRules& rules) {
-    const auto& dead_letter = config.options->dead_letter;
-    if (!dead_letter.empty() &&
-        std::ranges::count(rules.dead_letters, dead_letter, &sql::DeadLetter::name) == 0)
-        rules.dead_letters.push_back({dead_letter, !config.table.moves_dead_letters_to_queue()});
-    if (const auto* type = config.handler.type)
-        rules.kinds_without_hook.insert({config.queue, std::string(type->kind)});
+void add_kinds_without_hook(
+    const consume::SubscriptionConfig& config, std::set<sql::HookedKind>& to) {
+    if (const auto* type = config.handler.type) to.insert({config.queue, std::string(type->kind)});
     for (const auto& kind : config.handler.kinds) {
         for (const auto& name : kind.names) {
-            if (!kind.death_hook_kind) rules.kinds_without_hook.insert({config.queue, name});
+            if (!kind.death_hook_kind) to.insert({config.queue, name});
         }
     }
 }
@@ -91,7 +86,7 @@ public:
             bool(config.handler.call_batch),
             [connections = connections_] { return connections->reserve(); },
             std::make_shared<TestReplays>(replays_)});
-        add_death_rules(config, table.rules);
+        add_kinds_without_hook(config, table.kinds_without_hook);
         if (config.policies.has_deadlines()) require_deadlines(*table.store);
         return [context, policies = &config.policies](
                    Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
@@ -123,8 +118,9 @@ public:
         };
     }
 
-    void store_death_rules() override {
-        for (const auto& table : tables_) table.second.resolver->store(table.second.rules);
+    void withdraw_old_death_hooks() override {
+        for (const auto& table : tables_)
+            table.second.resolver->withdraw_hooks_of(table.second.kinds_without_hook);
     }
 
     void replay_after_steps(bool enabled) override { *replays_ = enabled; }
@@ -157,7 +153,7 @@ private:
     struct JobTable {
         std::shared_ptr<Store> store;
         std::shared_ptr<Resolver> resolver;
-        DeathRules rules;
+        std::set<sql::HookedKind> kinds_without_hook;
     };
 
     // Subscriptions that describe the same roles and order share one.

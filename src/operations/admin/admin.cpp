@@ -34,25 +34,6 @@ namespace rowq::detail::admin { namespace {
 
 using Effect = sql::CancelEffect;
 
-// Returns the view of the table that has the job: the job table, unless only the dead-letter table
-// does. Leaves out the heartbeats, which lag behind the locks.
-sql::JobView view_with_job(const JobTables& tables, const Id& id, Effect effect) {
-    const auto has_job = [&](const sql::JobView& view) {
-        return !read_job_infos(tables, view, {.ids = {id}}, 0).empty();
-    };
-    const auto* view = &tables.views().front();
-    for (const auto& other : tables.dead_letter_tables()) {
-        if (!has_job(other)) continue;
-        if (!has_job(*view))
-            view = &other;
-        else if (effect == Effect::remove)
-            throw tables.invalid(
-                "the job table and the dead-letter table both have a job with this id: select one "
-                "of them by its state");
-    }
-    return {view->t, view->dead_letter_queues, view->is_dead_letter_table};
-}
-
 // A request from an earlier call must not hit the job again after a redrive.
 void withdraw_requests(const JobTables& tables, const Id& id) {
     if (std::ranges::count(tables.live().cancel_requests, id) == 0) return;
@@ -114,7 +95,8 @@ CancelResult cancel_job(
     const auto id = canonical_id(target, given);
     if (!id) return CancelResult::not_found;
     const auto effect = deletes ? Effect::remove : sql::cancel_effect(target.table);
-    const auto view = view_with_job(tables, *id, effect);
+    const sql::JobView view{
+        target.table_sql()}; // without the heartbeats, which lag behind the locks
     const control::JobCanceller canceller(
         target.database, view, effect, transition_effects(target), recorder_for(target),
         target.database.lock_limits(default_lock_timeout));
@@ -189,7 +171,7 @@ public:
 
     std::int64_t move(const std::string& to) {
         require_state(Event::move, "moved (a redrive moves dead ones)");
-        check_destination(to);
+        check_destination("", to);
         inputs_.destination = to;
         return run(Event::move, [&](const sql::JobView& view) {
             return sql::move_statements(view, filter_, to);
@@ -205,32 +187,32 @@ public:
         });
     }
 
-    std::int64_t redrive(const std::optional<std::string>& to) try {
+    std::int64_t redrive(const std::optional<std::string>& to) {
         require_filter("redrive");
         require_state(Event::redrive, "redriven");
-        select_by_default(JobState::dead);
         require_dead_jobs();
-        const sql::JobView& home = tables_.views().front();
-        if (to) check_destination(*to);
-        const bool means_dead_letters =
-            !home.t.table.has_dead_state() || !tables_.target().options.dead_letter.empty();
-        if (!to && means_dead_letters && !home.dead_letter_queues.empty() &&
-            !home.t.has(Role::errors))
+        if (to) check_destination("", *to);
+        return redrive_in(tables_.view(), to);
+    }
+
+    std::int64_t redrive_from(const std::string& from, const std::optional<std::string>& to) {
+        const Target& target = tables_.target();
+        if (from.empty() || !is_text_id(from))
+            throw tables_.invalid("the dead letter's name must be UTF-8 text, and not empty");
+        if (filter_.state || filter_.queue)
+            throw tables_.invalid(
+                "a redrive from a dead letter takes its jobs in any state: name no state or queue in the filter");
+        if (to) check_destination(from, *to);
+        if (!target.table.has(Role::queue)) return redrive_from_table(from);
+        if (!to && !target.table.has(Role::errors))
             throw tables_.invalid(
                 "the table has no errors column that records where a dead letter came from: "
                 "name the destination queue");
-        inputs_.destination = to.value_or("");
-
-        return run(Event::redrive, [&](const sql::JobView& view) {
-            return sql::redrive_statements(view, filter_, home.t, to.has_value());
-        });
-    } catch (const Error& error) {
-        if (error.cause() != ErrorCause::duplicate) throw;
-        const Target& target = tables_.target();
-        const auto text = fmt::format(
-            "a job in {} has the same unique key as an existing row: change or delete one",
-            target.options.dead_letter.empty() ? target.table.name() : target.options.dead_letter);
-        throw Error(error.code(), text, error.details()).at(target.table.name(), "");
+        filter_.queue = from;
+        auto source = tables_.view();
+        source.is_redrive_source = true;
+        std::erase_if(source.running, [&](const RunningJob& job) { return job.queue != from; });
+        return redrive_in(source, to);
     }
 
     std::int64_t purge(std::chrono::milliseconds age) {
@@ -247,7 +229,7 @@ public:
         if (age.count() < 0) throw tables_.invalid("the age must not be negative");
         std::optional<Timestamp> ended_by;
         if (age.count() > 0) {
-            if (!sql::records_end_time(tables_.views().back(), state))
+            if (!sql::records_end_time(tables_.view(), state))
                 throw tables_.invalid(fmt::format(
                     "no column tells a job's age; declare {}, locked_at or created_at, "
                     "or pass an age of 0 to delete all {} jobs",
@@ -286,32 +268,65 @@ private:
         if (!filter_.state && ids_ && ids_->empty()) filter_.state = state;
     }
 
-    void check_destination(const std::string& to) const {
-        const sql::JobView& home = tables_.views().front();
+    // `from`: the dead letter that the jobs leave, or empty.
+    void check_destination(const std::string& from, const std::string& to) const {
+        const sql::JobView& home = tables_.view();
         if (!home.t.has(Role::queue))
             throw tables_.invalid("the table has no queue column: name no destination queue");
-        if (to.empty() || !is_text_id(to) || home.dead_letter_queues.contains(to))
+        if (to.empty() || !is_text_id(to))
+            throw tables_.invalid("the destination must be UTF-8 text, and not empty");
+        if (to == from)
             throw tables_.invalid(
                 "the destination must be a queue other than the dead-letter queue");
-        const auto problem = preflight::problem_with_destination(
-            tables_.target().database, home.t, tables_.target().options.dead_letter, to);
+        const auto problem =
+            preflight::problem_with_destination(tables_.target().database, home.t, from, to);
         if (!problem.empty())
             throw tables_.invalid(fmt::format(
                 "\"{}\" cannot be the destination, because {}: name another queue", to, problem));
     }
 
     void require_dead_jobs() const {
-        if (!tables_.target().table.has_dead_state() && !tables_.views().back().has_dead_letters())
+        if (!tables_.target().table.has_dead_state())
             throw tables_.invalid(
-                "the table has no failed_at column or dead status: name its dead-letter queue or table");
+                "the table has no failed_at column or dead status, so none of its jobs is dead: if "
+                "the workers move them to a dead letter, redrive from there (--from), or delete them there");
     }
 
-    std::int64_t run(Event event, BulkChange::Statements statements) try {
+    std::int64_t redrive_from_table(const std::string& name) {
+        const Target& target = tables_.target();
+        if (preflight::is_job_table(target.database, target.table, name))
+            throw tables_.invalid(
+                "the dead-letter table is the job table itself: name another table");
+        const auto table = target.table.named(name);
+        auto catalog = require_table(target.database, table);
+        catalog.indexes = read_indexes(target.database, table);
+        return redrive_in({.t = {target.dialect, table, catalog}, .is_redrive_source = true}, {});
+    }
+
+    std::int64_t redrive_in(const sql::JobView& source, const std::optional<std::string>& to) try {
+        select_by_default(JobState::dead);
+        inputs_.destination = to.value_or("");
+        return run(source, Event::redrive, [&](const sql::JobView& view) {
+            return sql::redrive_statements(view, filter_, tables_.view().t, to.has_value());
+        });
+    } catch (const Error& error) {
+        if (error.cause() != ErrorCause::duplicate) throw;
+        const auto text = fmt::format(
+            "a job in {} has the same unique key as an existing row: change or delete one",
+            filter_.queue.value_or(source.t.table.name()));
+        throw Error(error.code(), text, error.details()).at(tables_.target().table.name(), "");
+    }
+
+    std::int64_t run(Event event, BulkChange::Statements statements) {
+        return run(tables_.view(), event, std::move(statements));
+    }
+
+    std::int64_t run(const sql::JobView& view, Event event, BulkChange::Statements statements) try {
         if (!ids_) return 0;
         BulkChange change(
             source_, tables_, options_, filter_, event, std::move(statements), inputs_);
         change.with_locked_jobs = with_locked_jobs;
-        return change.run(*ids_);
+        return change.run(view, *ids_);
     } catch (const Error& error) {
         throw error.at(tables_.target().table.name(), "");
     }
@@ -330,7 +345,8 @@ workflow::Store workflow_store(const Target& target) {
 }
 
 std::vector<std::string> redrive_from_step(
-    const Source& source, const Id& id, const std::string& step, bool dry_run) {
+    const Source& source, const Id& id, const std::string& step, bool dry_run,
+    const std::optional<std::string>& from) {
     auto store = workflow_store(source.open());
     const auto job = store.key_of(id);
     auto rewind = workflow::plan_rewind(store, workflow::Reader(store), job, step);
@@ -340,9 +356,10 @@ std::vector<std::string> redrive_from_step(
         rewind = workflow::plan_rewind(store, workflow::Reader(store, &in), job, step);
         in.run(claim::effect_calls(rewind.changes));
     };
-    if (actions.redrive({}) == 0)
+    if ((from ? actions.redrive_from(*from, {}) : actions.redrive({})) == 0)
         store.reject(fmt::format(
-            "job {} is locked, or is not dead or cancelled: if it is unfinished, cancel it first",
+            "job {} is locked, or is not dead or cancelled: if it is in a dead letter, name that (--from), "
+            "and if it is unfinished, cancel it first",
             printable(job)));
     return rewind.forgotten;
 }
@@ -512,9 +529,8 @@ namespace rowq {
 
 namespace admin = detail::admin;
 
-Admin::Admin(Broker& broker, const AnyTable& table, AdminOptions options)
-    : source_(std::make_shared<const admin::Source>(
-          broker, detail::Access::description(table), std::move(options))) {}
+Admin::Admin(Broker& broker, const AnyTable& table)
+    : source_(std::make_shared<const admin::Source>(broker, detail::Access::description(table))) {}
 
 // Reading jobs.
 
@@ -568,8 +584,9 @@ void Admin::remove_from_job_group(const std::string& name, const Id& member) con
 }
 
 std::vector<std::string> Admin::redrive_from_step(
-    const Id& id, const std::string& step, bool dry_run) const {
-    return admin::redrive_from_step(*source_, id, step, dry_run);
+    const Id& id, const std::string& step, bool dry_run,
+    const std::optional<std::string>& from) const {
+    return admin::redrive_from_step(*source_, id, step, dry_run, from);
 }
 
 // Actions on many jobs.
@@ -595,6 +612,12 @@ std::int64_t Admin::redrive(
     const JobFilter& filter, const BulkOptions& options,
     const std::optional<std::string>& to) const {
     return admin::BulkActions(*source_, filter, options).redrive(to);
+}
+
+std::int64_t Admin::redrive_from(
+    const std::string& from, const JobFilter& filter, const BulkOptions& options,
+    const std::optional<std::string>& to) const {
+    return admin::BulkActions(*source_, filter, options).redrive_from(from, to);
 }
 
 std::int64_t Admin::purge(

@@ -40,14 +40,12 @@ BulkChange::BulkChange(
       inputs_(std::move(inputs)),
       live_(tables.live()) {}
 
-std::int64_t BulkChange::run(const std::vector<Id>& ids) {
-    for (const auto& view : tables_.views()) reject_ambiguous(view, ids);
-    for (const auto& view : tables_.views()) {
-        if (const auto listed = ids.empty() ? find_by_index(view) : ids)
-            change_listed(view, in_error_group(view, *listed));
-        else
-            change_table(view);
-    }
+std::int64_t BulkChange::run(const sql::JobView& view, const std::vector<Id>& ids) {
+    reject_ambiguous(view, ids);
+    if (const auto listed = ids.empty() ? find_by_index(view) : ids)
+        change_listed(view, in_error_group(view, *listed));
+    else
+        change_table(view);
     return changed_;
 }
 
@@ -146,14 +144,18 @@ void BulkChange::change_listed(const sql::JobView& view, std::span<const Id> ids
 
 // An action may take minutes, so each batch gets recent heartbeats.
 sql::JobView BulkChange::view_of_batch(const sql::JobView& view, std::span<const Id> ids) {
-    if (view.is_dead_letter_table) return view;
+    const bool is_source = view.is_redrive_source;
+    if (is_source && !view.t.has(Role::queue)) return view; // the heartbeats are of another table
     if (live_.available && live_age_.elapsed() > bulk_heartbeat_age) {
         live_ = read_live_state(tables_.target());
         live_age_ = {};
     }
-    sql::JobView current{view.t, view.dead_letter_queues};
+    sql::JobView current{.t = view.t, .is_redrive_source = is_source};
     for (const auto& id : ids) {
-        if (const auto found = live_.running.find(id); found != live_.running.end())
+        // A job that has just moved to a dead-letter queue is still reported, with the queue that it left.
+        const auto found = live_.running.find(id);
+        if (found != live_.running.end() &&
+            (!is_source || found->second.job.queue == filter_.queue))
             current.running.push_back(found->second.job);
     }
     return current;

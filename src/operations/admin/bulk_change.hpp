@@ -23,7 +23,7 @@ public:
         query::Inputs inputs);
 
     // Changes the matching jobs among `ids`, or all if that is empty. Returns how many it changed.
-    std::int64_t run(const std::vector<Id>& ids);
+    std::int64_t run(const sql::JobView& view, const std::vector<Id>& ids);
 
     // Optional. Called in each transaction, after it has locked its jobs and before it changes them.
     std::function<void(db::Transaction&)> with_locked_jobs;

@@ -140,7 +140,6 @@ public:
     Erasure(const Source& source, EraseQuery query)
         : tables_(source.open()), query_(std::move(query)) {
         check_query();
-        check_dead_letters();
         query_.ids = tables_.checked({.ids = query_.ids}).value_or(JobFilter{.ids = {}}).ids;
         control::Schema schema(target_.database, target_.table.name());
         if (schema.locate(sql::history_table) != control::TableAccess::missing)
@@ -152,13 +151,11 @@ public:
 
     // The rows come first, so that a job which finishes meanwhile is found in the history.
     EraseReport run() && {
-        for (const auto& view : tables_.views()) {
-            erase_rows(view);
-            // An id names one job. A dead-letter table or the history may have an earlier one under it.
-            auto left = query_.ids.list();
-            if (std::erase_if(left, [&](const Id& id) { return found_rows_.contains(id); }) > 0)
-                query_.ids = std::move(left);
-        }
+        erase_rows(tables_.view());
+        // An id names one job. The history may have an earlier one under it.
+        auto left = query_.ids.list();
+        if (std::erase_if(left, [&](const Id& id) { return found_rows_.contains(id); }) > 0)
+            query_.ids = std::move(left);
         if (traces_) erase_past_jobs();
         report_.erased.assign(erased_.begin(), erased_.end());
         for (const auto& [id, reason] : skipped_) report_.skipped.push_back({id, reason});
@@ -187,18 +184,6 @@ private:
         // A hidden job would seem to be gone, and would lose the steps that it still needs.
         if (const auto policies = own_row_security(target_); !policies.empty())
             throw tables_.invalid(policies + "; erase as a user who sees all jobs");
-    }
-
-    // A job in a table that is not searched would seem to be gone, too.
-    void check_dead_letters() {
-        for (const auto& name : tables_.omitted_dead_letters()) {
-            const auto gap = "the dead-letter table " + printable(name) + " is not searched";
-            if (target_.options.dead_letter.empty())
-                throw tables_.invalid(
-                    gap +
-                    ", because it is shared or hidden: name it with dead_letter (--dead-letter)");
-            report_.notes.push_back(gap + ": erase again with its name");
-        }
     }
 
     [[nodiscard]] std::vector<control::StoredJob> rows_of(
@@ -326,17 +311,15 @@ private:
         for (const auto& job : jobs) {
             if (auto id = canonical_id(target_, job.id)) ids.push_back(std::move(*id));
         }
-        for (const auto& view : tables_.views()) {
-            for (const auto& row : rows_of(view, ids)) {
-                const auto spared = std::erase_if(jobs, [&](const JobToErase& job) {
-                    return job.id == row.id &&
-                           history::may_be_same_job(job.incarnation, row.incarnation);
-                });
-                if (spared > 0 && !found_rows_.contains(row.id))
-                    skipped_[row.id] =
-                        "a row with this id exists, but does not match: check that job, and erase it by its id";
-                for (auto& job : jobs) job.is_newest &= job.id != row.id;
-            }
+        for (const auto& row : rows_of(tables_.view(), ids)) {
+            const auto spared = std::erase_if(jobs, [&](const JobToErase& job) {
+                return job.id == row.id &&
+                       history::may_be_same_job(job.incarnation, row.incarnation);
+            });
+            if (spared > 0 && !found_rows_.contains(row.id))
+                skipped_[row.id] =
+                    "a row with this id exists, but does not match: check that job, and erase it by its id";
+            for (auto& job : jobs) job.is_newest &= job.id != row.id;
         }
         if (query_.dry_run) {
             for (const auto& job : traces_->plan(jobs, read_)) erased_.insert(job.first);

@@ -153,7 +153,7 @@ std::vector<ErrorGroup> error_groups(const JobTables& tables, const JobFilter& f
     for (const JobState state : {JobState::dead, JobState::retrying}) {
         if (filter.state.value_or(state) != state) continue;
         checked->state = state;
-        for (const auto& view : tables.views()) grouping.add(view, *checked);
+        grouping.add(tables.view(), *checked);
     }
     return std::move(grouping).newest_first();
 }
@@ -163,7 +163,7 @@ std::int64_t count_expired_jobs(
     JobFilter filter{.state = JobState::expired};
     if (tables.target().table.has(Role::queue)) filter.queue = queue;
     ErrorGrouping grouping(tables, since);
-    grouping.add(tables.views().front(), filter);
+    grouping.add(tables.view(), filter);
     std::int64_t count = 0;
     for (const auto& group : std::move(grouping).newest_first()) count += group.dead.value;
     return count;

@@ -260,7 +260,7 @@ PushResult push_again(Broker& broker, const AnyTable& table, const RunRecord& ru
                 "the history does not have the whole payload of job {}: push the job yourself, and raise "
                 "the history's payload limit for later jobs",
                 printable(to_string(run.job))));
-    const auto target = detail::admin::Source(broker, described, {}).open();
+    const auto target = detail::admin::Source(broker, described).open();
     for (const auto& column : target.catalog.columns) {
         if (detail::admin::is_reproduced(column, target.table, run)) continue;
         detail::admin::reject_history_call(

@@ -191,7 +191,7 @@ void warn_about_table(Broker& broker, std::string_view table, std::string_view t
 
 // New tables get the database's default privileges, which may open them to everyone.
 void warn_about_setup(Broker& broker, const std::string& table) {
-    const detail::admin::Source source(broker, detail::sql::init_description({.table = table}), {});
+    const detail::admin::Source source(broker, detail::sql::init_description({.table = table}));
     for (const auto& finding : detail::admin::setup_findings(source)) {
         std::string text = finding.message;
         for (const auto& [name, value] : finding.evidence)

@@ -43,13 +43,11 @@ std::optional<std::int64_t> shown_attempt(
     const sql::JobView& view, const JobInfo& job, const Value& column) {
     const TableSpec& table = view.t.table;
     const bool dead = sql::base_state(job.state) == JobState::dead;
-    const bool moved =
-        dead && (view.is_dead_letter_table || view.dead_letter_queues.contains(job.queue));
     const auto stored = as_integer(column);
-    if (dead && (moved || !stored) && !job.errors.empty()) return job.errors.back().attempt;
-    if (!stored || (dead && !moved)) return stored;
+    if (dead && !stored && !job.errors.empty()) return job.errors.back().attempt;
+    if (!stored || dead) return stored;
     const bool started = job.state == JobState::running || job.state == JobState::done;
-    const bool counted = moved || (started && table.strategy() != ClaimStrategy::row_lock);
+    const bool counted = started && table.strategy() != ClaimStrategy::row_lock;
     const auto used = std::clamp<std::int64_t>(*stored, 0, INT32_MAX) - table.first_attempt();
     return std::max<std::int64_t>(1, counted ? used : used + 1);
 }
@@ -81,33 +79,28 @@ JobInfo read_job_info(
 }
 
 struct ListStep {
-    const sql::JobView* view = nullptr;
     std::optional<sql::JobScan> scan = {};
     std::vector<Id> ids = {};           // sorted; those to list or, with a scan, to leave out
     std::optional<JobState> state = {}; // of the jobs that the scan lists
 };
 
 std::vector<ListStep> list_steps(const JobTables& tables, const JobFilter& filter) {
+    const auto& view = tables.view();
+    if (!filter.ids.is_any()) return {ListStep{.ids = filter.ids.list()}};
     std::vector<ListStep> steps;
-    for (const auto& view : tables.views()) {
-        if (!filter.ids.is_any()) {
-            steps.push_back({&view, {}, filter.ids.list()});
-            continue;
-        }
-        std::vector<Id> reported;
-        if (filter.state == JobState::running) {
-            for (const auto& job : view.running) reported.push_back(job.id);
-            std::ranges::sort(reported);
-            steps.push_back({&view, {}, reported});
-            if (!view.t.has(Role::locked_until) && !view.t.table.has(Status::running)) continue;
-        }
-        // Taking an error group's states one by one avoids reading the backlog.
-        std::vector states{filter.state};
-        if (filter.fingerprint && !filter.state) states = {JobState::dead, JobState::retrying};
-        for (const auto state : states) {
-            for (auto& scan : sql::choose_scans(view, state, filter.queue))
-                steps.push_back({&view, std::move(scan), reported, state});
-        }
+    std::vector<Id> reported;
+    if (filter.state == JobState::running) {
+        for (const auto& job : view.running) reported.push_back(job.id);
+        std::ranges::sort(reported);
+        steps.push_back({.ids = reported});
+        if (!view.t.has(Role::locked_until) && !view.t.table.has(Status::running)) return steps;
+    }
+    // Taking an error group's states one by one avoids reading the backlog.
+    std::vector states{filter.state};
+    if (filter.fingerprint && !filter.state) states = {JobState::dead, JobState::retrying};
+    for (const auto state : states) {
+        for (auto& scan : sql::choose_scans(view, state, filter.queue))
+            steps.push_back({std::move(scan), reported, state});
     }
     return steps;
 }
@@ -219,12 +212,12 @@ private:
         JobFilter filter = filter_;
         filter.state = step.state;
         ScanWalker walker(
-            tables_, *step.view, step.scan.value(), sql::matches_filter(*step.view, filter),
+            tables_, tables_.view(), step.scan.value(), sql::matches_filter(tables_.view(), filter),
             step.state, position);
         while (!walker.finished() && wanted() > 0 && goes_on()) {
             const auto before = walker.rows_read();
             auto matches = walker.next(wanted());
-            keep_error_group(*step.view, matches, [](const auto& match) { return match.id; });
+            keep_error_group(tables_.view(), matches, [](const auto& match) { return match.id; });
             stretch_.passed_rows += walker.rows_read() - before - std::ssize(matches);
             ++stretch_.queries;
             for (auto& [key, id, state] : matches) {
@@ -246,8 +239,8 @@ private:
         JobFilter some = filter_;
         some.ids = std::vector(first, last);
         const auto after = [&](const Id& id) { return PageCursor{position.step, {id.to_value()}}; };
-        auto jobs = read_job_infos(tables_, *step.view, some, 0);
-        keep_error_group(*step.view, jobs, [](const auto& job) { return job.second.id; });
+        auto jobs = read_job_infos(tables_, tables_.view(), some, 0);
+        keep_error_group(tables_.view(), jobs, [](const auto& job) { return job.second.id; });
         for (const auto& [id, job] : jobs) found_.push_back({after(id), id, job.state});
         stretch_.passed_rows += std::ssize(some.ids.list()) - std::ssize(jobs);
         position = after(some.ids.list().back());
@@ -264,7 +257,7 @@ private:
         filter.ids = ids;
         std::multimap<Id, JobInfo> infos;
         if (!ids.empty())
-            infos = read_job_infos(tables_, *steps_[step].view, filter, query_.payload_bytes);
+            infos = read_job_infos(tables_, tables_.view(), filter, query_.payload_bytes);
         for (const auto& each : found_) {
             if (each.position.step != step) continue;
             if (!each.id)
@@ -317,32 +310,31 @@ std::multimap<Id, JobInfo> read_job_infos(
 std::optional<JobDetails> find_job(const JobTables& tables, const Id& id) {
     const auto filter = tables.checked({.ids = {id}});
     if (!filter) return std::nullopt;
-    for (const auto& view : tables.views()) {
-        const auto statement = sql::select_jobs(view, *filter, 0, true);
-        auto result = tables.read(statement);
-        if (result.rows() == 0) continue;
-        JobDetails details{read_job_info(tables, view, statement, result.row(0)), {}};
-        std::size_t position = result.columns - view.t.catalog.columns.size();
-        for (const auto& column : view.t.catalog.columns) {
-            Value value = std::move(result.at(0, position++));
-            if (&column == view.t.find(Role::payload)) details.job.payload = as_text(value);
-            if (&column == view.t.find(Role::due_at) && is_wait_mark_value(view.t.table, value))
-                details.wait_mark_column = column.name;
-            if (&column == view.t.find(Role::unique_key)) details.unique_key = as_text(value);
-            if (&column == view.t.find(Role::id) && view.t.table.has_binary_ids() && details.job.id)
-                value = rowq::to_string(*details.job.id);
-            details.columns.emplace_back(column.name, std::move(value));
-        }
-        details.problems = tables.live().problems_of(details.job);
-        if (is_finished(details.job.state)) return details;
-        const auto running = tables.live().running.find(details.job.id.value_or(id));
-        if (details.job.state == JobState::running && running != tables.live().running.end())
-            details.progress = running->second.job.progress;
-        if (auto reason = read_only_reason(tables); !reason.empty())
-            details.problems.push_back({"read_only", std::move(reason)});
-        return details;
+    const auto& view = tables.view();
+    const auto statement =
+        sql::select_jobs(view, *filter, 0, true);
+    auto result = tables.read(statement);
+    if (result.rows() == 0) return std::nullopt;
+    JobDetails details{read_job_info(tables, view, statement, result.row(0)), {}};
+    std::size_t position = result.columns - view.t.catalog.columns.size();
+    for (const auto& column : view.t.catalog.columns) {
+        Value value = std::move(result.at(0, position++));
+        if (&column == view.t.find(Role::payload)) details.job.payload = as_text(value);
+        if (&column == view.t.find(Role::due_at) && is_wait_mark_value(view.t.table, value))
+            details.wait_mark_column = column.name;
+        if (&column == view.t.find(Role::unique_key)) details.unique_key = as_text(value);
+        if (&column == view.t.find(Role::id) && view.t.table.has_binary_ids() && details.job.id)
+            value = rowq::to_string(*details.job.id);
+        details.columns.emplace_back(column.name, std::move(value));
     }
-    return std::nullopt;
+    details.problems = tables.live().problems_of(details.job);
+    if (is_finished(details.job.state)) return details;
+    const auto running = tables.live().running.find(details.job.id.value_or(id));
+    if (details.job.state == JobState::running && running != tables.live().running.end())
+        details.progress = running->second.job.progress;
+    if (auto reason = read_only_reason(tables); !reason.empty())
+        details.problems.push_back({"read_only", std::move(reason)});
+    return details;
 }
 
 JobPage list_jobs(const JobTables& tables, const JobQuery& query) {

@@ -1,7 +1,5 @@
 #include "operations/admin/job_tables.hpp"
 
-#include "engine/control/death_rules.hpp"
-#include "engine/preflight/topology.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/query/bind.hpp"
 
@@ -76,55 +74,13 @@ control::SharedState require_shared_state(
     return shared;
 }
 
-JobTables::JobTables(Target target) : target_(std::move(target)), live_(read_live_state(target_)) {
-    views_.push_back({target_.table_sql()});
+JobTables::JobTables(Target target)
+    : target_(std::move(target)), live_(read_live_state(target_)), view_{target_.table_sql()} {
     for (const auto& [id, running] : live_.running) {
         // Other processes write the heartbeats, and an id of the wrong type would fail the query.
         if (auto canonical = canonical_id(target_, id))
-            views_.front().running.push_back({std::move(*canonical), running.job.queue});
+            view_.running.push_back({std::move(*canonical), running.job.queue});
     }
-    if (const auto& named = target_.options.dead_letter; !named.empty()) {
-        if (target_.table.has(Role::queue))
-            views_.front().dead_letter_queues.insert(named);
-        else
-            add_dead_letter_table(named);
-    }
-    add_stored_dead_letters();
-}
-
-// Nothing tells whose jobs are in a table that several job tables share, so the options must name it.
-void JobTables::add_stored_dead_letters() {
-    control::Schema schema(target_.database, target_.table.name());
-    if (schema.locate(sql::dead_letters_table) != control::TableAccess::readable) return;
-    const bool has_queues = target_.table.has(Role::queue);
-    for (const auto& one :
-         control::read_dead_letters(read(sql::select_dead_letters(schema.statements())))) {
-        if (has_queues && !one.is_table) views_.front().dead_letter_queues.insert(one.name);
-        const auto& named = target_.options.dead_letter;
-        if (has_queues || !one.is_table || one.name == named) continue;
-        try {
-            static_cast<void>(read(sql::select_no_stored_jobs(target_.table_sql(), one.name)));
-            if (one.is_shared || !named.empty())
-                omitted_dead_letters_.push_back(one.name);
-            else
-                add_dead_letter_table(one.name);
-        } catch (const Error& error) {
-            if (!control::is_unavailable(error)) throw;
-            // Otherwise the table has been dropped.
-            if (error.cause() == ErrorCause::permission_denied)
-                omitted_dead_letters_.push_back(one.name);
-        }
-    }
-}
-
-void JobTables::add_dead_letter_table(const std::string& name) {
-    if (preflight::is_job_table(target_.database, target_.table, name))
-        throw invalid("the dead-letter table is the job table itself: name another table");
-    auto& [table, catalog] =
-        dead_letter_tables_.emplace_back(target_.table.named(name), sql::Catalog());
-    catalog = require_table(target_.database, table);
-    catalog.indexes = read_indexes(target_.database, table);
-    views_.push_back({{target_.dialect, table, catalog}, {}, true});
 }
 
 std::optional<JobFilter> JobTables::checked(JobFilter filter) const {
@@ -199,10 +155,6 @@ TableInfo table_info(const JobTables& tables) {
     const auto version = target.database.server().version;
     const auto strategy = table.strategy();
     const auto reuse = sql::select_if_ids_are_reused(target.dialect, table, target.catalog);
-    const auto& queues = tables.views().front().dead_letter_queues;
-    std::vector dead_letters(queues.begin(), queues.end());
-    for (const auto& view : tables.dead_letter_tables())
-        dead_letters.push_back(view.t.table.name());
     return {
         .table = table.name(),
         .database = target.database.name(),
@@ -212,7 +164,6 @@ TableInfo table_info(const JobTables& tables) {
         .claim = strategy == ClaimStrategy::lease      ? "lease"
                  : strategy == ClaimStrategy::row_lock ? "row-lock"
                                                        : "advisory",
-        .dead_letters = std::move(dead_letters),
         .now = target.now,
         .has_queues = table.has(Role::queue),
         .has_due_times = table.has(Role::due_at),

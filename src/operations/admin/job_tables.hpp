@@ -1,11 +1,10 @@
-// The tables that hold an Admin's jobs, and what the workers report about them, for one call.
+// The table that holds an Admin's jobs, and what the workers report about them, for one call.
 #pragma once
 
 #include "engine/control/shared_state.hpp"
 #include "operations/admin/source.hpp"
 #include "storage/sql/states/job_view.hpp"
 
-#include <deque>
 #include <map>
 #include <span>
 #include <vector>
@@ -45,22 +44,14 @@ struct LiveState {
 
 class JobTables {
 public:
-    // Reads the heartbeats and the dead letters. Throws `schema` if the options name a missing table.
+    // Reads the heartbeats.
     explicit JobTables(Target target);
     JobTables(const JobTables&) = delete;
     JobTables& operator=(const JobTables&) = delete;
 
     [[nodiscard]] const Target& target() const noexcept { return target_; }
     [[nodiscard]] const LiveState& live() const noexcept { return live_; }
-    // The job table, followed by its dead-letter tables.
-    [[nodiscard]] const std::vector<sql::JobView>& views() const noexcept { return views_; }
-    [[nodiscard]] std::span<const sql::JobView> dead_letter_tables() const noexcept {
-        return std::span(views_).subspan(1);
-    }
-    // The stored dead-letter tables that views() lacks: they are shared or hidden, or the options name another.
-    [[nodiscard]] const std::vector<std::string>& omitted_dead_letters() const noexcept {
-        return omitted_dead_letters_;
-    }
+    [[nodiscard]] const sql::JobView& view() const noexcept { return view_; }
 
     // Returns the filter with its ids canonical, sorted and distinct. Empty if its list of ids has none
     // that a job can have. Throws `invalid_config` if the table cannot be filtered like that.
@@ -74,14 +65,9 @@ public:
     [[nodiscard]] Error invalid(std::string_view text) const;
 
 private:
-    void add_stored_dead_letters();
-    void add_dead_letter_table(const std::string& name);
-
     Target target_;
     LiveState live_;
-    std::deque<std::pair<TableSpec, sql::Catalog>> dead_letter_tables_;
-    std::vector<sql::JobView> views_; // refer to the members above
-    std::vector<std::string> omitted_dead_letters_;
+    sql::JobView view_; // refers to `target_`
 };
 
 // See TableInfo::read_only_reason. A worker cannot report this itself.

@@ -7,9 +7,8 @@
 
 namespace rowq {
 
-PushResult push_again(
-    Broker& broker, const AnyTable& table, const Id& job, const AdminOptions& options) {
-    const Admin jobs(broker, table, options);
+PushResult push_again(Broker& broker, const AnyTable& table, const Id& job) {
+    const Admin jobs(broker, table);
     const auto name = fmt::format("job {} of {}", shell_word(to_string(job)), table.name());
     if (const auto row = jobs.show(job); row && !is_finished(row->job.state))
         throw Error(

@@ -135,13 +135,13 @@ private:
         }
         const auto estimates =
             partial.empty() && std::ranges::none_of(parts_, is_capped) ? Estimates() : sample();
-        for (const auto& [scan, counted] : partial) mark_all_inexact(*scan, scan->states, counted);
+        for (const auto& [scan, counted] : partial) mark_all_inexact(scan->states, counted);
         for (const auto& part : parts_) {
             if (!is_capped(part)) continue;
             if (part.has_one_queue())
-                mark_inexact(queue_name(part.range.prefix.front()), *part.scan, part.states);
+                mark_inexact(queue_name(part.range.prefix.front()), part.states);
             else
-                mark_all_inexact(*part.scan, part.states, {});
+                mark_all_inexact(part.states, {});
         }
         for (const auto& [key, estimate] : estimates) {
             const auto& [name, kind, state] = key;
@@ -291,7 +291,7 @@ private:
     void read_parts(const std::vector<Part*>& parts) {
         std::vector<sql::Statement> statements;
         for (const auto* part : parts) {
-            sql::JobView view{view_.t, view_.dead_letter_queues, view_.is_dead_letter_table};
+            sql::JobView view{view_.t};
             const bool one_queue = part->has_one_queue();
             const auto queue = one_queue ? queue_name(part->range.prefix.front()) : "";
             for (const auto& job : view_.running) {
@@ -374,16 +374,7 @@ private:
         }
     }
 
-    void mark_inexact(
-        const std::string& queue, const sql::JobScan& scan, std::vector<JobState> states) {
-        // Queued jobs are dead in the dead-letter queue, and only there.
-        if (view_.dead_letter_queues.contains(queue)) {
-            std::erase(states, JobState::due);
-            std::erase(states, JobState::scheduled);
-            std::erase(states, JobState::waiting);
-        } else if (scan.index != nullptr && scan.may_hold(JobState::due)) {
-            std::erase(states, JobState::dead);
-        }
+    void mark_inexact(const std::string& queue, const std::vector<JobState>& states) {
         for (const JobState base : states) {
             counts_.queues[queue][base].accuracy = Count::Accuracy::at_least;
             for (const JobState state : sql::substates_of(view_, base))
@@ -392,10 +383,9 @@ private:
     }
 
     void mark_all_inexact(
-        const sql::JobScan& scan, const std::vector<JobState>& states,
-        const std::set<std::string>& except) {
+        const std::vector<JobState>& states, const std::set<std::string>& except) {
         for (const auto& [queue, counts] : counts_.queues) {
-            if (!except.contains(queue)) mark_inexact(queue, scan, states);
+            if (!except.contains(queue)) mark_inexact(queue, states);
         }
         const auto matters = [](JobState state) {
             return state != JobState::done && state != JobState::other;
@@ -455,8 +445,7 @@ void add_ended_waits(const JobTables& tables, JobCounts& counts, bool exact) try
     }
     workflow::for_each_page(ids, [&](std::span<const Id> page) {
         for (const auto& [id, job] : read_job_infos(
-                 tables, tables.views().front(), {.ids = std::vector<Id>(page.begin(), page.end())},
-                 0)) {
+                 tables, tables.view(), {.ids = std::vector<Id>(page.begin(), page.end())}, 0)) {
             if (job.state != JobState::waiting) continue;
             auto& queue = counts.queues[job.queue];
             count_as_due(queue, ended_at[id], accuracy);
@@ -516,8 +505,7 @@ QueueStats stats_of_queue(
     if (live.available) {
         queue.workers = handlers_of_queue(live, name);
         // The heartbeats cover the running jobs in the rows that were not read.
-        const auto reported =
-            std::ranges::count(tables.views().front().running, name, &RunningJob::queue);
+        const auto reported = std::ranges::count(tables.view().running, name, &RunningJob::queue);
         if (running.accuracy != Count::Accuracy::exact)
             running = {std::max<std::int64_t>(running.value, reported)};
     }
@@ -541,19 +529,7 @@ QueueStats stats_of_queue(
 
 TableStats table_stats(const JobTables& tables, const StatsOptions& options) {
     const auto in_use = queues_in_use(tables);
-    auto counts = count_jobs(tables, tables.views().front(), in_use, options.exact);
-    for (const auto& view : tables.dead_letter_tables()) {
-        auto dead_letters = count_jobs(tables, view, in_use, options.exact);
-        const auto add = [](StateCounts& sum, StateCounts& more) {
-            for (const JobState state : counted_states)
-                sum[state] = {
-                    sum[state].value + more[state].value,
-                    std::max(sum[state].accuracy, more[state].accuracy)};
-        };
-        add(counts.queues[""], dead_letters.queues[""]);
-        for (auto& [kind, more] : dead_letters.queues[""].kinds)
-            add(counts.queues[""].kinds[kind], more);
-    }
+    auto counts = count_jobs(tables, tables.view(), in_use, options.exact);
     add_ended_waits(tables, counts, options.exact);
     TableStats stats{
         .now = tables.target().now,

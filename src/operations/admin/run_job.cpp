@@ -77,7 +77,7 @@ class JobRun {
 public:
     JobRun(Broker& broker, const TableSpec& table, Id id, WaitPolicy policy)
         : core_(Access::core(broker)),
-          source_(broker, table, {}),
+          source_(broker, table),
           id_(std::move(id)),
           policy_(policy) {}
 

@@ -273,11 +273,6 @@ bool ScanWalker::skip_ahead(const db::Result& rows) {
         state_ != JobState::running)
         return false;
     const std::size_t last = rows.rows() - 1;
-    if (scan_.by_queue && state_ != JobState::running &&
-        view_.dead_letter_queues.contains(as_text(rows.at(last, walked_key)).value_or(""))) {
-        seek(walked_key_of(rows, last, 1));
-        return true;
-    }
     if (!scan_.due_column) return false;
     auto group = walked_key_of(rows, last, *scan_.due_column); // the queue and the priority
     const bool nulls_follow =

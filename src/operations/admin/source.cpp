@@ -16,12 +16,11 @@
 
 namespace rowq::detail::admin {
 
-Source::Source(Broker& broker, TableSpec table, AdminOptions options)
+Source::Source(Broker& broker, TableSpec table)
     : database_(database_of(broker)),
       notifier_(notifier_of(broker)),
       push_effects_(push_effects_of(broker)),
-      table_(std::move(table)),
-      options_(std::move(options)) {}
+      table_(std::move(table)) {}
 
 std::shared_ptr<db::Database> Source::database() const {
     process_.check("admin");
@@ -44,7 +43,7 @@ Target Source::open() const try {
     auto now = connection->timeline().wall_time();
     if (const auto clock = dialect.server_clock())
         now = as_timestamp(query::fetch(*connection, *clock, {}).at(0, 0)).value();
-    return {connection, *connection, dialect, std::move(table), std::move(catalog), now, options_};
+    return {connection, *connection, dialect, std::move(table), std::move(catalog), now};
 } catch (const Error& error) {
     throw error.at(table_.name(), "");
 }

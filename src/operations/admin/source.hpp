@@ -26,7 +26,6 @@ struct Target {
     TableSpec table;
     sql::Catalog catalog; // columns and indexes
     Timestamp now;        // the database's time
-    const AdminOptions& options;
 
     // The result refers to this object.
     [[nodiscard]] sql::TableSql table_sql() const { return {dialect, table, catalog}; }
@@ -35,14 +34,12 @@ struct Target {
 // What an Admin keeps between calls. Thread safe.
 class Source {
 public:
-    Source(Broker& broker, TableSpec table, AdminOptions options);
-    Source(Broker& broker, const Description& table, AdminOptions options)
-        : Source(broker, TableSpec(table), std::move(options)) {}
+    Source(Broker& broker, TableSpec table);
+    Source(Broker& broker, const Description& table) : Source(broker, TableSpec(table)) {}
 
     // Throws `closed` if the broker is gone. Does not connect.
     [[nodiscard]] std::shared_ptr<db::Database> database() const;
     [[nodiscard]] const TableSpec& described() const noexcept { return table_; }
-    [[nodiscard]] const AdminOptions& options() const noexcept { return options_; }
     [[nodiscard]] const PushEffectsByTable& push_effects() const noexcept { return push_effects_; }
 
     // A copy that uses another database, which the caller must keep alive.
@@ -60,7 +57,6 @@ private:
     std::weak_ptr<notify::Notifier> notifier_;
     PushEffectsByTable push_effects_;
     TableSpec table_;
-    AdminOptions options_;
 };
 
 // See query::canonical_id().

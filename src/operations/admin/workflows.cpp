@@ -232,7 +232,7 @@ void WorkflowReader::load(const workflow::Names& owners) {
     }
     std::map<std::string, JobInfo> jobs;
     if (const auto filter = tables_.checked({.ids = ids})) {
-        for (auto& [id, job] : read_job_infos(tables_, tables_.views().front(), *filter, 0))
+        for (auto& [id, job] : read_job_infos(tables_, tables_.view(), *filter, 0))
             jobs[sql::owner::of(sql::owner::job, rowq::to_string(id))] = std::move(job);
     }
     auto reader = rows();

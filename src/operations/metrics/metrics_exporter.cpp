@@ -214,7 +214,7 @@ class WatchedTable {
 public:
     WatchedTable(Broker& reader, const AnyTable& table, const BacklogOptions& options)
         : name_(table.name()),
-          reader_(Admin(reader, table, {.dead_letter = options.dead_letter}), options.refresh),
+          reader_(Admin(reader, table), options.refresh),
           series_(name_, options.max_queues) {}
 
     void refresh() { reader_.refresh(); }

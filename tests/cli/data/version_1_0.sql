@@ -258,12 +258,6 @@ CREATE TABLE IF NOT EXISTS "rowq_sweeps" (
     PRIMARY KEY (table_name)
 );
 INSERT INTO rowq_sweeps VALUES('rowq_jobs',1798910411091956,9223372036854775807);
-CREATE TABLE IF NOT EXISTS "rowq_dead_letters" (
-    table_name text COLLATE NOCASE NOT NULL,
-    name text NOT NULL,
-    is_table integer NOT NULL,
-    PRIMARY KEY (table_name, name, is_table)
-);
 CREATE TABLE IF NOT EXISTS "rowq_death_hooks" (
     table_name text COLLATE NOCASE NOT NULL,
     queue text NOT NULL,

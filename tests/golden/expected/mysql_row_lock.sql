@@ -432,32 +432,32 @@ SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT 
 -- insert two rows: ?1 payload, ?2 queue, ?3 payload
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2), (?3, ?2);
 
--- redrive: find: ?1 constant, ?2 now, ?3 limit
-SELECT `id` FROM `jobs` WHERE ((false OR `queue` IN (?1) AND (`processed_at` IS NULL AND
+-- redrive: find: ?1 now, ?2 constant, ?3 limit
+SELECT `id` FROM `jobs` WHERE ((false OR `processed_at` IS NULL AND `retry_after` > ?1 OR
+    `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1))) AND `queue` = ?2
+    ORDER BY `id` LIMIT ?3;
+
+-- redrive: find after a row: ?1 cursor id, ?2 now, ?3 constant, ?4 limit
+SELECT `id` FROM `jobs` WHERE `id` > ?1 AND ((false OR `processed_at` IS NULL AND `retry_after` > ?2
+    OR `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?2))) AND `queue` = ?3
+    ORDER BY `id` LIMIT ?4;
+
+-- redrive: lock: ?1 id, ?2 now, ?3 constant
+SELECT `id`, NULL FROM `jobs` WHERE `id` = ?1 AND (((false OR `processed_at` IS NULL AND
     `retry_after` > ?2 OR `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <=
-    ?2)))) ORDER BY `id` LIMIT ?3;
-
--- redrive: find after a row: ?1 cursor id, ?2 constant, ?3 now, ?4 limit
-SELECT `id` FROM `jobs` WHERE `id` > ?1 AND ((false OR `queue` IN (?2) AND (`processed_at` IS NULL
-    AND `retry_after` > ?3 OR `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <=
-    ?3)))) ORDER BY `id` LIMIT ?4;
-
--- redrive: lock: ?1 id, ?2 constant, ?3 now
-SELECT `id`, NULL FROM `jobs` WHERE `id` = ?1 AND (((false OR `queue` IN (?2) AND (`processed_at` IS
-    NULL AND `retry_after` > ?3 OR `processed_at` IS NULL AND (`retry_after` IS NULL OR
-    `retry_after` <= ?3))))) IS TRUE FOR UPDATE SKIP LOCKED;
+    ?2))) AND `queue` = ?3) IS TRUE FOR UPDATE SKIP LOCKED;
 
 -- redrive: change: ?1 constant, ?2 constant, ?3 constant, ?4 now, ?5 id, ?6 constant
 UPDATE `jobs` SET `retry_after` = CASE WHEN (`retry_after` BETWEEN ?1 AND ?2) THEN COALESCE(?3,
     `retry_after`) ELSE ?4 END, `attempt` = 1, `processed_at` = NULL WHERE `id` = ?5 AND (((false OR
-    `queue` IN (?6) AND (`processed_at` IS NULL AND `retry_after` > ?4 OR `processed_at` IS NULL AND
-    (`retry_after` IS NULL OR `retry_after` <= ?4))))) IS TRUE;
+    `processed_at` IS NULL AND `retry_after` > ?4 OR `processed_at` IS NULL AND (`retry_after` IS
+    NULL OR `retry_after` <= ?4))) AND `queue` = ?6) IS TRUE;
 
 -- redrive: move: ?1 destination, ?2 constant, ?3 constant, ?4 constant, ?5 now, ?6 id, ?7 constant
 UPDATE `jobs` SET `queue` = ?1, `retry_after` = CASE WHEN (`retry_after` BETWEEN ?2 AND ?3) THEN
     COALESCE(?4, `retry_after`) ELSE ?5 END, `attempt` = 1, `processed_at` = NULL WHERE `id` = ?6
-    AND (((false OR `queue` IN (?7) AND (`processed_at` IS NULL AND `retry_after` > ?5 OR
-    `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?5))))) IS TRUE;
+    AND (((false OR `processed_at` IS NULL AND `retry_after` > ?5 OR `processed_at` IS NULL AND
+    (`retry_after` IS NULL OR `retry_after` <= ?5))) AND `queue` = ?7) IS TRUE;
 
 -- purge: find: ?1 constant, ?2 limit
 SELECT `id` FROM `jobs` WHERE `processed_at` IS NOT NULL AND COALESCE(`processed_at` <= ?1, false)
@@ -681,28 +681,28 @@ SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL, NULL FROM (SELECT 
 INSERT INTO `jobs` (`payload`) VALUES (?1), (?2);
 
 -- redrive: find: ?1 now, ?2 limit
-SELECT `id` FROM `dead_letters` WHERE ((false OR true AND (`retry_after` > ?1 OR (`retry_after` IS
-    NULL OR `retry_after` <= ?1)))) ORDER BY `id` LIMIT ?2;
+SELECT `id` FROM `dead_letters` WHERE ((false OR `retry_after` > ?1 OR (`retry_after` IS NULL OR
+    `retry_after` <= ?1))) ORDER BY `id` LIMIT ?2;
 
 -- redrive: find after a row: ?1 cursor id, ?2 now, ?3 limit
-SELECT `id` FROM `dead_letters` WHERE `id` > ?1 AND ((false OR true AND (`retry_after` > ?2 OR
-    (`retry_after` IS NULL OR `retry_after` <= ?2)))) ORDER BY `id` LIMIT ?3;
+SELECT `id` FROM `dead_letters` WHERE `id` > ?1 AND ((false OR `retry_after` > ?2 OR (`retry_after`
+    IS NULL OR `retry_after` <= ?2))) ORDER BY `id` LIMIT ?3;
 
 -- redrive: lock: ?1 id, ?2 now
-SELECT `id`, NULL FROM `dead_letters` WHERE `id` = ?1 AND (((false OR true AND (`retry_after` > ?2
-    OR (`retry_after` IS NULL OR `retry_after` <= ?2))))) IS TRUE FOR UPDATE SKIP LOCKED;
+SELECT `id`, NULL FROM `dead_letters` WHERE `id` = ?1 AND (((false OR `retry_after` > ?2 OR
+    (`retry_after` IS NULL OR `retry_after` <= ?2)))) IS TRUE FOR UPDATE SKIP LOCKED;
 
 -- redrive: change: ?1 constant, ?2 constant, ?3 constant, ?4 now, ?5 id
 INSERT INTO `jobs` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`, CASE
     WHEN (`retry_after` BETWEEN ?1 AND ?2) THEN COALESCE(?3, `retry_after`) ELSE ?4 END, 1,
     `locked_until`, `processed_at`, `account`, `cents`, `headers`, `payload` FROM `dead_letters`
-    WHERE `id` = ?5 AND (((false OR true AND (`retry_after` > ?4 OR (`retry_after` IS NULL OR
-    `retry_after` <= ?4))))) IS TRUE;
+    WHERE `id` = ?5 AND (((false OR `retry_after` > ?4 OR (`retry_after` IS NULL OR `retry_after` <=
+    ?4)))) IS TRUE;
 
 -- redrive: change: ?1 id, ?2 now
-DELETE FROM `dead_letters` WHERE `id` = ?1 AND (((false OR true AND (`retry_after` > ?2 OR
-    (`retry_after` IS NULL OR `retry_after` <= ?2))))) IS TRUE;
+DELETE FROM `dead_letters` WHERE `id` = ?1 AND (((false OR `retry_after` > ?2 OR (`retry_after` IS
+    NULL OR `retry_after` <= ?2)))) IS TRUE;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);

@@ -77,9 +77,9 @@ export function render({ error_groups: groups, more, queues }, { query, info }) 
         groups.some(({ accuracy }) => accuracy) &&
             h('p.note', 'The groups come from a sample of the jobs, and + means at least. ',
                 'An action covers all jobs of its group.'),
-        !info.has_dead_state && !info.dead_letters &&
-            h('p.note', 'This table has no dead state. If its workers move failed jobs elsewhere, ',
-                'start the dashboard with the same ', h('code', '--dead-letter'), '.'),
+        !info.has_dead_state &&
+            h('p.note', 'This table has no dead state. If its workers move failed jobs to a dead letter, ',
+                'those are ordinary jobs of that queue or table.'),
         redactionNote(info),
     ];
 }

@@ -38,7 +38,7 @@ export const statesOf = (info) => [
     ['scheduled', 'Scheduled'],
     ['retrying', 'Retrying'],
     info.has_due_times && ['waiting', 'Waiting'],
-    (info.has_dead_state || info.dead_letters) && ['dead', 'Dead'],
+    info.has_dead_state && ['dead', 'Dead'],
     info.has_dead_state && info.records_errors && ['cancelled', 'Cancelled'],
     info.has_dead_state && info.records_errors && ['expired', 'Expired'],
     info.keeps_done_jobs && ['done', 'Done'],

@@ -23,12 +23,6 @@ namespace rowq::detail::admin {
 
 namespace {
 
-SubscriptionOptions model_options(const Target& target) {
-    SubscriptionOptions options;
-    options.dead_letter = target.options.dead_letter;
-    return options;
-}
-
 // PostgreSQL plans without the value, and the column's type may not accept a made-up one.
 Value example_queue(const Target& target, const std::optional<std::string>& queue) {
     if (queue) return *queue;
@@ -53,7 +47,6 @@ query::Inputs example_inputs(const Target& target, const std::optional<std::stri
         .token = target.now,
         .expiry = target.now,
         .due_at = target.now,
-        .destination = target.options.dead_letter,
         .ids = list,
         .tokens = target.dialect.list_of(
             ids, std::array{target.now, target.now}, target.table.time(Role::locked_until)),
@@ -77,7 +70,6 @@ std::string write_lock_holder([[maybe_unused]] const std::string& path) {
 
 ModelSubscription::ModelSubscription(const Target& target)
     : target_(target),
-      options_(model_options(target)),
       request_{
           .table = target.table,
           .queue = queue_,

@@ -104,7 +104,7 @@ private:
     }
 
     const JobTables& tables_;
-    const sql::JobView& view_ = tables_.views().front();
+    const sql::JobView& view_ = tables_.view();
     const runtime::Deadline deadline_ = runtime::Deadline::after(max_time);
 };
 

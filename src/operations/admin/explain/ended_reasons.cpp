@@ -53,8 +53,8 @@ std::optional<Reason> cancel_or_expiry(const Situation& at) {
         "expired", "The job has expired, because its deadline passed before its next run."};
 }
 
-std::string advice_for_dead(const Situation& at, const std::string& redrive_arguments) {
-    const auto redrive = at.command(redrive_arguments, at.facts.id);
+std::string advice_for_dead(const Situation& at) {
+    const auto redrive = at.command("redrive", at.facts.id);
     const auto& step = at.facts.last_failed_step;
     std::string advice;
     if (step && step->type == "await")
@@ -66,20 +66,12 @@ std::string advice_for_dead(const Situation& at, const std::string& redrive_argu
            fmt::format(
                "A plain redrive replays a failure or a timeout. To try that again, and repeat all later "
                "steps, run {}. If the job has died of something else, fix that and run {}.",
-               at.command(
-                   redrive_arguments + " --from-step " + shell_word(step->name), at.facts.id),
-               redrive);
+               at.command("redrive --from-step " + shell_word(step->name), at.facts.id), redrive);
 }
 
 void add_dead(const Situation& at, Reasons& reasons) {
-    const auto& dead_letter = at.facts.dead_letter;
-    const bool moved = !dead_letter.empty();
     const auto* last = at.job().errors.empty() ? nullptr : &at.job().errors.back();
-    std::string arguments = "redrive";
-    if (moved) arguments += " --dead-letter " + shell_word(dead_letter);
-    if (moved && !at.job().queue.empty() && (last == nullptr || last->queue.empty()))
-        arguments += " --to QUEUE";
-    const auto redrive = at.command(arguments, at.facts.id);
+    const auto redrive = at.command("redrive", at.facts.id);
     if (auto reason = cancel_or_expiry(at)) {
         reason->fix = "To run it after all: " + redrive + ".";
         return reasons.push_back(std::move(*reason));
@@ -93,11 +85,11 @@ void add_dead(const Situation& at, Reasons& reasons) {
     reasons.push_back(
         {"dead",
          fmt::format(
-             "The job is dead{}{}", moved ? ", in the dead letter " + dead_letter : "",
+             "The job is dead{}",
              at.job().last_error
                  ? ": " + shortened(error_summary(*at.job().last_error), max_error_bytes)
                  : "; no error was recorded."),
-         advice_for_dead(at, arguments),
+         advice_for_dead(at),
          known_facts(
              {{"error", at.job().last_error.value_or("")},
               {"attempt", attempt},

@@ -573,19 +573,13 @@ void FactGatherer::describe_table(const Target& target) {
 void FactGatherer::read_row(const JobTables& tables) {
     const Target& target = tables.target();
     facts_.job = find_job_summary(tables, facts_.id);
-    const auto view = tables.views().front();
+    const auto view = tables.view();
     const auto row =
         fetch_unless_locked(target.database, sql::select_claim_columns(view.t), {.id = facts_.id});
     if (row.rows() == 0) {
-        for (const auto& other : tables.dead_letter_tables()) {
-            if (facts_.job && !read_job_infos(tables, other, {.ids = {facts_.id}}, 0).empty())
-                facts_.dead_letter = other.t.table.name();
-        }
-        if (facts_.dead_letter.empty()) facts_.job.reset(); // it may just have finished
+        facts_.job.reset(); // it may just have finished
         return;
     }
-    if (facts_.job && view.dead_letter_queues.contains(facts_.job->queue))
-        facts_.dead_letter = facts_.job->queue;
     const auto& table = target.table;
     facts_.columns = {
         .passes_filter = as_integer(row.at(0, 0)) == 1,
@@ -706,11 +700,10 @@ Explanation gather_and_decide(
 std::optional<JobInfo> find_job_summary(const JobTables& tables, const Id& id) {
     const auto filter = tables.checked({.ids = {id}});
     if (!filter) return std::nullopt;
-    for (const auto& view : tables.views()) {
-        auto jobs = read_job_infos(tables, view, *filter, 0);
-        if (!jobs.empty()) return std::move(jobs.begin()->second);
-    }
-    return std::nullopt;
+    auto jobs = read_job_infos(
+        tables, tables.view(), *filter, 0);
+    if (jobs.empty()) return std::nullopt;
+    return std::move(jobs.begin()->second);
 }
 
 RunPage sample_history(const Target& target, RunFilter filter, std::size_t limit) try {

@@ -14,7 +14,7 @@ namespace rowq::detail::admin {
 // and none if the history is missing or may not be read.
 [[nodiscard]] RunPage sample_history(const Target& target, RunFilter filter, std::size_t limit);
 
-// Reads a job without its payload, from the job table or the dead-letter table.
+// Reads a job without its payload.
 [[nodiscard]] std::optional<JobInfo> find_job_summary(const JobTables& tables, const Id& id);
 
 } // namespace rowq::detail::admin

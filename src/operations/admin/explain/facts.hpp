@@ -60,7 +60,6 @@ struct JobFacts {
     // The question.
     Id id = {};
     std::string table = {};
-    std::string dead_letter = {}; // the dead-letter queue or table that has the job
     ClaimStrategy strategy = ClaimStrategy::lease;
     std::string table_filter = {}; // the table's `where`
     bool keeps_done_jobs = false;

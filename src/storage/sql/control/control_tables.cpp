@@ -138,8 +138,7 @@ std::string ControlSql::delete_registration_if_dropped() const {
 
 std::vector<std::string> ControlSql::delete_workflows_if_dropped() const {
     std::vector<std::string> statements;
-    for (const auto table :
-         {waits_table, promises_table, history_table, dead_letters_table, death_hooks_table})
+    for (const auto table : {waits_table, promises_table, history_table, death_hooks_table})
         statements.push_back(fmt::format(
             "DELETE FROM {} WHERE table_name = {} AND NOT EXISTS ({})", qualified(table),
             job_table_key(), select_if_exists(relation_)));

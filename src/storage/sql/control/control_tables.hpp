@@ -25,16 +25,15 @@ inline constexpr std::string_view promises_table = "rowq_promises";
 inline constexpr std::string_view waits_table = "rowq_waits";
 inline constexpr std::string_view wakeups_table = "rowq_wakeups";
 inline constexpr std::string_view sweeps_table = "rowq_sweeps";
-inline constexpr std::string_view dead_letters_table = "rowq_dead_letters";
 inline constexpr std::string_view death_hooks_table = "rowq_death_hooks";
 
 // In the order in which they are created.
 inline constexpr std::array control_tables{
-    migrations_table,     registrations_table,      pauses_table,     cancel_requests_table,
-    workers_table,        maintenance_leases_table, counters_table,   limits_table,
-    limit_usage_table,    schedules_table,          history_table,    history_settings_table,
-    unique_windows_table, promises_table,           waits_table,      wakeups_table,
-    sweeps_table,         dead_letters_table,       death_hooks_table};
+    migrations_table,     registrations_table,      pauses_table,   cancel_requests_table,
+    workers_table,        maintenance_leases_table, counters_table, limits_table,
+    limit_usage_table,    schedules_table,          history_table,  history_settings_table,
+    unique_windows_table, promises_table,           waits_table,    wakeups_table,
+    sweeps_table,         death_hooks_table};
 
 // Only rowq 0.11 and earlier versions have this table. Their conversion drops it last.
 inline constexpr std::string_view table_of_0_11 = "rowq_requests";

@@ -142,9 +142,6 @@ ConversionSql::ConversionSql(const ControlSql& control) : updates(plain_updates(
 
     select_last_migration = text("SELECT max(version) FROM {rowq}_migrations");
     select_tables_with_promises = text("SELECT DISTINCT table_name FROM {rowq}_promises");
-    updates.push_back(text(
-        if_missing("{rowq}_dead_letters (table_name, name, is_table) SELECT table_name, name, 1"
-                   " FROM {rowq}_promises WHERE owner = 'dead_letter_tables:'")));
     updates.push_back(text("DELETE FROM {rowq}_promises WHERE owner = 'dead_letter_tables:'"));
     copy_unique_windows = text(if_missing(
         "{rowq}_unique_windows (table_name, queue, unique_key, job_id, end_us) SELECT table_name,"

@@ -182,11 +182,8 @@ std::vector<TableDefinition> workflow_tables(const ControlTypes& t) {
 }
 
 // A death hook with an empty declaration has been withdrawn.
-std::vector<TableDefinition> death_rule_tables(const ControlTypes& t) {
+std::vector<TableDefinition> death_hook_tables(const ControlTypes& t) {
     return {
-        {dead_letters_table,
-         {t.table_name, "name" + t.key + " NOT NULL", "is_table integer NOT NULL"},
-         "table_name, name, is_table"},
         {death_hooks_table,
          {t.table_name, "queue" + t.key + " NOT NULL", "kind" + t.key + " NOT NULL",
           "hook_kind text NOT NULL", "hook_queue text NOT NULL", "copied_columns text NOT NULL",
@@ -208,7 +205,7 @@ std::vector<TableDefinition> baseline_tables(const ControlSql& control) {
     std::vector<TableDefinition> tables;
     for (const auto topic :
          {setup_tables, worker_tables, limit_and_schedule_tables, run_history_tables,
-          unique_job_tables, workflow_tables, death_rule_tables})
+          unique_job_tables, workflow_tables, death_hook_tables})
         std::ranges::move(topic(types), std::back_inserter(tables));
     return tables;
 }

@@ -154,9 +154,8 @@ std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const Contro
     begin("pauses and cancels");
     need(pauses_table, {"SELECT", "DELETE"});
     need(cancel_requests_table, {"SELECT", "DELETE"});
-    begin("dead letters and death hooks");
+    begin("death hooks");
     need(death_hooks_table, every);
-    need(dead_letters_table, {"SELECT", "INSERT", "UPDATE"});
     begin("limits", limits_table);
     need(limit_usage_table, every);
     begin("schedules", schedules_table);

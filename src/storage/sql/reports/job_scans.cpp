@@ -50,11 +50,10 @@ std::vector<TableSection> table_sections(const JobView& view) {
     const MarkerTest unprocessed{Role::processed_at, MarkerTest::null};
 
     std::vector<JobState> unfinished{JobState::running};
-    if (view.has_dead_letters()) unfinished.push_back(JobState::dead);
-    if (!view.is_dead_letter_table) unfinished.push_back(JobState::due);
-    if (!view.is_dead_letter_table && table.has(Role::due_at))
-        unfinished.push_back(JobState::scheduled);
-    if (!view.is_dead_letter_table && can_wait(view.t)) unfinished.push_back(JobState::waiting);
+    if (view.is_redrive_source) unfinished.push_back(JobState::dead);
+    unfinished.push_back(JobState::due);
+    if (table.has(Role::due_at)) unfinished.push_back(JobState::scheduled);
+    if (can_wait(view.t)) unfinished.push_back(JobState::waiting);
     std::vector<MarkerTest> open;
     for (const Status each : {Status::pending, Status::running}) {
         for (const auto& value : table.values(each))
@@ -285,15 +284,9 @@ std::vector<JobScan> choose_scans(
     std::vector<JobScan> scans;
     for (auto& scan : all_job_scans(view)) {
         if (state && !scan.may_hold(*state)) continue;
-        auto only = queue;
-        const bool unfinished = scan.index != nullptr && scan.may_hold(JobState::running);
-        if (state == JobState::dead && unfinished && !view.dead_letter_queues.empty()) {
-            if (queue && !view.dead_letter_queues.contains(*queue)) continue;
-            if (view.dead_letter_queues.size() == 1) only = *view.dead_letter_queues.begin();
-        }
         // The rows of the queue that NULL stands for are in two places.
-        if (scan.by_queue && !(scan.key.front().nullable && only == view.t.table.null_queue()))
-            scan.queue = std::move(only);
+        if (scan.by_queue && !(scan.key.front().nullable && queue == view.t.table.null_queue()))
+            scan.queue = queue;
         scans.push_back(std::move(scan));
     }
     return scans;

@@ -73,15 +73,11 @@ std::vector<Sql> end_time_tests(const JobView& view, JobState state, Timestamp e
         encoding.offset = {}; // compare locked_at itself, not the end of its lease
         tests.push_back(t.column(role) + " <= " + Sql::value(encoding.encode(ended_by)));
     };
-    const bool dead = base_state(state) == JobState::dead, moved = dead && view.has_dead_letters();
+    const bool dead = base_state(state) == JobState::dead;
     add(dead ? Role::failed_at : Role::processed_at);
     if (dead && t.table.dead_sets_processed_at()) add(Role::processed_at);
-    if (moved && t.has(Role::errors))
-        tests.push_back(
-            t.dialect.last_failure(t.column(Role::errors), "time") +
-            " <= " + Sql::value(format_timestamp(ended_by) + "Z"));
-    // A job that ends in place and without a status value always has its marker set.
-    if (!moved && !t.table.has(dead ? Status::dead : Status::done)) return tests;
+    // A job that ends without a status value always has its marker set.
+    if (!t.table.has(dead ? Status::dead : Status::done)) return tests;
     if (t.has(Role::locked_until) && t.table.find(Role::locked_until)->is_lease_start)
         add(Role::locked_until);
     add(Role::started_at);
@@ -181,17 +177,15 @@ BulkStatements redrive_statements(
     const JobView& view, const JobFilter& filter, const TableSql& home, bool has_destination) {
     const TableSql& t = view.t;
     Sql condition = matches_for(view, filter, lifecycle::Event::redrive);
-    if (view.is_dead_letter_table)
+    if (view.is_redrive_source && !t.has(Role::queue))
         return bulk_change(
             t, condition, {redrive_copy(t, home), "DELETE FROM " + t.name}, RowChange::removes_key);
 
     Sql destination = "NULL";
-    if (view.has_dead_letters() && !has_destination) {
-        const std::string origin =
-            t.has(Role::errors) ? t.dialect.last_failure(t.column(Role::errors), "queue") : "NULL";
-        const Sql moved = is_dead_letter_row(view);
-        destination = "CASE WHEN " + moved + " THEN " + origin + " END";
-        condition << " AND ((" << moved << ") IS NOT TRUE OR " << origin << " IS NOT NULL)";
+    if (view.is_redrive_source && !has_destination) {
+        if (t.has(Role::errors))
+            destination = t.dialect.last_failure(t.column(Role::errors), "queue");
+        condition << " AND " << destination << " IS NOT NULL";
     }
     auto statements =
         bulk_change(t, condition, {redrive_update(t, false)}, RowChange::keeps_keys, destination);

@@ -45,9 +45,9 @@ struct BulkStatements {
     const JobView& view, const JobFilter& filter, const std::string& to);
 
 // Makes dead jobs due at Parameter::now, or waiting if they have a wait mark, at attempt 1.
-// `home` is the job table, to which the jobs of
-// a dead-letter table return. Unless the caller `has_destination` for all jobs, a dead letter
-// returns to the queue in its failure history, and is skipped if there is none.
+// The jobs of a JobView::is_redrive_source leave it. From a dead-letter table, they return to the job
+// table `home`. From a queue, which the filter must name, each returns to the queue in its failure
+// history, and is skipped if there is none, unless the caller `has_destination` for all.
 [[nodiscard]] BulkStatements redrive_statements(
     const JobView& view, const JobFilter& filter, const TableSql& home, bool has_destination);
 

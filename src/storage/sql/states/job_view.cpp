@@ -23,18 +23,12 @@ Sql not_true(const Sql& condition) {
     return condition.empty() ? condition : "(" + condition + ") IS NOT TRUE";
 }
 
-// Empty if no heartbeat reports a job. A job that has just moved to the dead-letter queue is still
-// reported, but with the queue that it left.
+// Empty if no heartbeat reports a job.
 Sql is_reported_running(const JobView& view) {
     if (view.running.empty()) return {};
-    std::vector<Id> regular, dead_letters;
-    for (const auto& job : view.running) {
-        const bool moved = view.dead_letter_queues.contains(job.queue);
-        (moved ? dead_letters : regular).push_back(job.id);
-    }
-    if (view.dead_letter_queues.empty()) return id_among(view.t, regular);
-    return "CASE WHEN " + is_dead_letter_row(view) + " THEN " + id_among(view.t, dead_letters) +
-           " ELSE " + id_among(view.t, regular) + " END";
+    std::vector<Id> ids;
+    for (const auto& job : view.running) ids.push_back(job.id);
+    return id_among(view.t, ids);
 }
 
 std::string state_number(JobState state) { return std::to_string(static_cast<int>(state)); }
@@ -200,7 +194,7 @@ Sql may_have_parents(const TableSql& t) {
 }
 
 // A ClientSession may key rows by column name, so each expression has its own.
-Sql select_stored_jobs(const JobView& view, std::string_view from, bool with_any_headers) {
+Sql select_stored_jobs(const JobView& view, bool with_any_headers) {
     const TableSql& t = view.t;
     const Sql headers = with_any_headers && t.find(Role::headers) != nullptr
                             ? Sql(t.as_text(t.column(Role::headers)))
@@ -218,15 +212,11 @@ Sql select_stored_jobs(const JobView& view, std::string_view from, bool with_any
          headers + " AS rowq_headers",
          (t.has(Role::kind) ? kind_of_job(t) : "''") + " AS rowq_kind"},
         ", ");
-    return "SELECT " + columns + " FROM " + (from.empty() ? t.name : t.dialect.quote_table(from));
+    return "SELECT " + columns + " FROM " + t.name;
 }
 
 Statement select_listed_jobs(const JobView& view, std::span<const Id> ids) {
     return view.t.statement(select_stored_jobs(view) + where({id_among(view.t, ids)}));
-}
-
-Statement select_no_stored_jobs(const TableSql& t, std::string_view from) {
-    return t.statement(select_stored_jobs({t}, from) + " WHERE false");
 }
 
 // IS TRUE keeps this a lookup by id.
@@ -239,24 +229,20 @@ Statement select_marked_jobs(const JobView& view, std::span<const Id> ids) {
 
 Sql has_base_state(const JobView& view, JobState base) {
     const Sql reported = is_reported_running(view);
-    const Sql moved = view.has_dead_letters() ? is_dead_letter_row(view) : Sql();
     const auto is = [&](RowState row) { return row_is(view, row); };
     switch (base) {
-    case JobState::due:
-        return conjunction({is(RowState::due), not_true(reported), not_true(moved)});
+    case JobState::due: return conjunction({is(RowState::due), not_true(reported)});
     case JobState::scheduled:
-        return conjunction(
-            {is(RowState::delayed), not_true(has_wait_mark(view.t)), not_true(moved)});
-    case JobState::waiting:
-        return conjunction({is(RowState::delayed), has_wait_mark(view.t), not_true(moved)});
+        return conjunction({is(RowState::delayed), not_true(has_wait_mark(view.t))});
+    case JobState::waiting: return conjunction({is(RowState::delayed), has_wait_mark(view.t)});
     case JobState::running:
         if (reported.empty()) return is(RowState::running);
         return "(" + is(RowState::running) + " OR " + is(RowState::due) + " AND " + reported + ")";
     case JobState::done: return is(RowState::done);
     case JobState::dead:
-        if (moved.empty()) return is(RowState::dead);
-        return "(" + is(RowState::dead) + " OR " + moved + " AND (" + is(RowState::delayed) +
-               " OR " + conjunction({is(RowState::due), not_true(reported)}) + "))";
+        if (!view.is_redrive_source) return is(RowState::dead);
+        return "(" + is(RowState::dead) + " OR " + is(RowState::delayed) + " OR " +
+               conjunction({is(RowState::due), not_true(reported)}) + ")";
     default: break;
     }
     return job_state(view) + " = " + state_number(JobState::other);
@@ -268,7 +254,6 @@ Sql job_state(const JobView& view) {
         return "CASE WHEN " + condition + " THEN " + state_number(state) + " ELSE " + otherwise +
                " END";
     };
-    const Sql moved = view.has_dead_letters() ? is_dead_letter_row(view) : Sql();
     const auto refined = [&](JobState base) -> Sql {
         Sql state = state_number(base);
         for (const JobState substate : substates_of(view, base))
@@ -276,9 +261,7 @@ Sql job_state(const JobView& view) {
         return state;
     };
     const auto queued = [&](const Sql& state) -> Sql {
-        if (moved.empty()) return state;
-        return "CASE WHEN " + moved + " THEN " + refined(JobState::dead) + " ELSE " + state +
-               " END";
+        return view.is_redrive_source ? refined(JobState::dead) : state;
     };
     Sql cases = "CASE";
     const auto add = [&](RowState row, const Sql& result) {
@@ -293,13 +276,6 @@ Sql job_state(const JobView& view) {
     add(RowState::done, state_number(JobState::done));
     add(RowState::dead, refined(JobState::dead));
     return cases + " ELSE " + state_number(JobState::other) + " END";
-}
-
-Sql is_dead_letter_row(const JobView& view) {
-    if (view.dead_letter_queues.empty()) return view.is_dead_letter_table ? "true" : "false";
-    std::vector<Sql> names;
-    for (const auto& name : view.dead_letter_queues) names.push_back(Sql::value(name));
-    return queue_of_job(view.t) + " IN (" + separated(names, ", ") + ")";
 }
 
 Sql matches_filter(const JobView& view, const JobFilter& filter) {

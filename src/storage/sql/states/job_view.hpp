@@ -1,4 +1,4 @@
-// Recognises the states of a table's jobs: from their rows, corrected for dead letters and
+// Recognises the states of a table's jobs: from their rows, corrected for
 // heartbeats. lifecycle/encoding.hpp explains the special values.
 #pragma once
 
@@ -7,7 +7,6 @@
 
 #include <rowq/admin.hpp>
 
-#include <set>
 #include <span>
 
 namespace rowq::detail::sql {
@@ -31,15 +30,11 @@ enum class RowState : std::uint8_t { due, delayed, running, done, dead };
 
 struct JobView {
     TableSql t;
-    std::set<std::string> dead_letter_queues = {}; // their queued jobs are dead
-    bool is_dead_letter_table = false;             // all queued jobs are dead
     // The jobs that heartbeats report. They are running if their rows look due.
     std::vector<RunningJob> running = {};
     bool all_failed_as_dead = false; // for retention, which treats cancelled and expired jobs alike
-
-    [[nodiscard]] bool has_dead_letters() const noexcept {
-        return is_dead_letter_table || !dead_letter_queues.empty();
-    }
+    // Only for Admin::redrive_from(), which revives the queued jobs of a dead letter as if they were dead.
+    bool is_redrive_source = false;
 };
 
 // No index tells deferred jobs from due ones, retrying from scheduled, or cancelled and expired from
@@ -69,21 +64,15 @@ struct JobView {
 // True of every job whose marker says that it has parents.
 [[nodiscard]] Sql may_have_parents(const TableSql& t);
 
-// "SELECT .. FROM ..", for control::read_stored_jobs(). `from`: a dead-letter table to read instead.
+// "SELECT .. FROM ..", for control::read_stored_jobs().
 // Unless `with_any_headers`, it selects marked_headers().
-[[nodiscard]] Sql select_stored_jobs(
-    const JobView& view, std::string_view from = {}, bool with_any_headers = false);
+[[nodiscard]] Sql select_stored_jobs(const JobView& view, bool with_any_headers = false);
 [[nodiscard]] Statement select_listed_jobs(const JobView& view, std::span<const Id> ids);
-// Selects nothing, but fails unless the user can read jobs from the dead-letter table `from`.
-[[nodiscard]] Statement select_no_stored_jobs(const TableSql& t, std::string_view from);
 // Selects those of the jobs whose transitions may have effects: they have a marker or a wait mark.
 [[nodiscard]] Statement select_marked_jobs(const JobView& view, std::span<const Id> ids);
 
 // An expression for a job's JobState, as a number.
 [[nodiscard]] Sql job_state(const JobView& view);
-
-// The condition that a row is in the dead-letter queue or table. Never empty.
-[[nodiscard]] Sql is_dead_letter_row(const JobView& view);
 
 // The condition that a job meets the filter and the table's `where`. Empty if all jobs do.
 // The caller must still compare the fingerprint; see admin::ids_with_fingerprint().

@@ -8,16 +8,15 @@
 
 namespace rowq::detail::sql {
 
-Statement select_jobs(
-    const WorkflowSql& w, std::span<const Id> ids, PromiseLock lock, std::string_view from) {
+Statement select_jobs(const WorkflowSql& w, std::span<const Id> ids, PromiseLock lock) {
     return w.table().statement(
-        select_stored_jobs({w.table()}, from) + where({id_among(w.table(), ids)}) +
+        select_stored_jobs({w.table()}) + where({id_among(w.table(), ids)}) +
         (lock == PromiseLock::none ? "" : w.table().lock_or_skip(RowChange::keeps_keys)));
 }
 
 Statement select_job_and_headers(const WorkflowSql& w, const Id& job) {
     const auto& t = w.table();
-    return t.statement(select_stored_jobs({t}, {}, true) + where({id_among(t, {&job, 1})}));
+    return t.statement(select_stored_jobs({t}, true) + where({id_among(t, {&job, 1})}));
 }
 
 Statement replace_headers(

@@ -1,15 +1,14 @@
 // The statements with which workflows read and change the job table.
 #pragma once
 
-#include "storage/sql/control/death_rules.hpp"
+#include "storage/sql/control/death_hooks.hpp"
 #include "storage/sql/workflow/workflow.hpp"
 
 namespace rowq::detail::sql {
 
 // See select_stored_jobs(). Ignores the table's `where`.
 [[nodiscard]] Statement select_jobs(
-    const WorkflowSql& w, std::span<const Id> ids, PromiseLock lock = {},
-    std::string_view from = {});
+    const WorkflowSql& w, std::span<const Id> ids, PromiseLock lock = {});
 // Like select_jobs(), with the job's headers even if they have no marker.
 [[nodiscard]] Statement select_job_and_headers(const WorkflowSql& w, const Id& job);
 // Sets the job's headers, unless they are no longer `old`.

@@ -1,4 +1,4 @@
-#include "engine/control/death_rules.hpp"
+#include "engine/control/death_hooks.hpp"
 
 #include "foundation/base/stable_hash.hpp"
 #include "foundation/base/value_conversions.hpp"
@@ -15,12 +15,6 @@ std::string digest_of(const sql::DeathHook& hook) {
     return fmt::format("{:x}", stable_hash({hook.kind, "\n", hook.queue, "\n", columns}));
 }
 
-bool store_dead_letters(Schema& schema, std::span<const sql::DeadLetter> all) {
-    if (schema.locate(sql::dead_letters_table) != TableAccess::readable) return false;
-    for (const auto& one : all) schema.write(sql::add_dead_letter(schema.statements(), one));
-    return true;
-}
-
 void withdraw_death_hooks(SharedState& shared, std::span<const sql::HookedKind> kinds) {
     shared.require("withdrawing a death hook");
     const auto live = shared.workers();
@@ -28,17 +22,6 @@ void withdraw_death_hooks(SharedState& shared, std::span<const sql::HookedKind> 
         if (newest_declarer(live, hook_subject(kind)) == nullptr)
             shared.schema().write(sql::withdraw_death_hook(shared.schema().statements(), kind));
     }
-}
-
-std::vector<sql::DeadLetter> read_dead_letters(const db::Result& rows) {
-    std::vector<sql::DeadLetter> found;
-    for (std::size_t i = 0; i < rows.rows(); ++i) {
-        auto name = as_text(rows.at(i, 0)).value_or("");
-        if (!name.empty() && is_text_id(name))
-            found.push_back(
-                {std::move(name), as_integer(rows.at(i, 1)) == 1, as_bool(rows.at(i, 2)) == true});
-    }
-    return found;
 }
 
 DeathHooks read_death_hooks(const db::Result& rows) {

@@ -15,18 +15,15 @@ void report_migration(
             {{"database", database},
              {"version", result.version},
              {"known_version", result.known_version},
-             {"applied", result.applied},
-             {"converted", result.converted}});
+             {"applied", result.applied}});
     if (globals.quiet) return;
     auto line = fmt::format(
         "the control tables in {} are {} at version {}", database,
-        result.applied.empty() && !result.converted ? "already" : "now", result.version);
+        result.applied.empty() ? "already" : "now", result.version);
     if (result.version > result.known_version)
         line += fmt::format(
             ", which is newer than this rowq's version {}; it ignores the additions",
             result.known_version);
-    if (result.converted)
-        line += "; they were converted from rowq 0.11, so grant your users access to the new ones";
     print_line(line);
 }
 

@@ -38,7 +38,6 @@ struct MigrateResult {
     int version = 0;               ///< of the control tables, after the call
     int known_version = 0;         ///< less than `version` if a newer rowq migrated the tables
     std::vector<int> applied = {}; ///< the migrations that this call ran
-    bool converted = false;        ///< this call has converted the tables of rowq 0.11
 };
 
 /// Creates or upgrades the control tables. Never changes a job table.
@@ -47,17 +46,14 @@ struct MigrateResult {
 /// crash, the next call completes the work. Only reads if the tables are up to date.
 /// The observer gets a warning if anonymous users can write them.
 ///
-/// The tables of rowq 0.11 are converted; see docs/guides/operations/upgrade.md. That throws
-/// `invalid_config` while a worker of that version is alive, or an unfinished job has steps.
-///
-/// @throws Error `invalid_config` for invalid options; cause `lock_not_available` after the lock
-///   timeout; cause `permission_denied` if the user may not create or use the tables;
+/// @throws Error `invalid_config` for invalid options, or tables of an unknown version; cause
+///   `lock_not_available` after the lock timeout;
+///   cause `permission_denied` if the user may not create or use the tables;
 ///   `invalid_config` with the cause `replication`, before any change, if a publication would
 ///   include a new table and MigrateOptions::allow_replication is off.
 ROWQ_API MigrateResult migrate(Broker& broker, const MigrateOptions& options = {});
 
 /// Returns the idempotent statements of all migrations, for other tools. Does not connect.
-/// They do not convert the tables of rowq 0.11.
 [[nodiscard]] ROWQ_API std::vector<std::string> migration_sql(
     Broker& broker, const MigrateOptions& options = {});
 

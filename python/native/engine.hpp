@@ -51,7 +51,7 @@ public:
     bool open(bool may_create);
     [[nodiscard]] std::vector<std::string> creation_sql();
     [[nodiscard]] std::string replication_check(); // see StandardTableSql
-    // Adds the control tables that a database from an older rowq lacks.
+    // Creates or upgrades the control tables.
     void migrate();
     PushResult push_again(const Id& job) { return rowq::push_again(*broker_, table_, job); }
 

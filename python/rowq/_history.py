@@ -100,8 +100,8 @@ class HistorySettings:
 class History:
     """The [history of runs](../guides/operations/history.md); see `App.history`. Thread safe.
 
-    Its methods raise `ConfigError` for an invalid argument, and `SchemaError` until `rowq migrate`
-    has run on a database from an older rowq.
+    Its methods raise `ConfigError` for an invalid argument, and `SchemaError` if the control
+    tables are missing.
     """
 
     def __init__(self, client: Client) -> None:

@@ -71,11 +71,14 @@ def _still_needed(statements: list[str], table: str) -> list[str]:
     """Even for an index that exists, CREATE INDEX would block the workers until Alembic commits."""
     connection, (prefix, _, name) = op.get_bind(), table.rpartition(".")
     inspector, schema, applied = sqlalchemy.inspect(connection), prefix or None, set[int]()
-    if inspector.has_table("rowq_requests", schema):
-        raise ConfigError(
-            'the control tables are those of rowq 0.11: stop its workers, and run "rowq migrate"'
-        )
     if inspector.has_table("rowq_migrations", schema):
+        names = {column["name"] for column in inspector.get_columns("rowq_migrations", schema)}
+        if "schema_version" not in names:
+            raise ConfigError(
+                "the control tables are of an unknown version, because rowq_migrations has no "
+                "column schema_version: use the program that has created them, or another "
+                "database or schema"
+            )
         column = sqlalchemy.column("schema_version", sqlalchemy.Integer)
         versions = sqlalchemy.table("rowq_migrations", column, schema=schema)
         applied.update(connection.scalars(versions.select()))

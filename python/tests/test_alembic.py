@@ -2,8 +2,6 @@
 
 import contextlib
 import io
-import sqlite3
-from pathlib import Path
 
 import pytest
 import sqlalchemy
@@ -12,7 +10,7 @@ from alembic.migration import MigrationContext
 from alembic.operations import Operations
 
 import rowq
-from conftest import command, drain, on, sqlalchemy_url
+from conftest import drain, on, sqlalchemy_url
 from rowq.alembic import ignore_tables, migrate
 
 
@@ -86,13 +84,8 @@ def test_a_migration_creates_published_tables_only_if_that_is_allowed(engine, pu
     assert publication() > 0
 
 
-def test_the_tables_of_release_0_11_are_left_to_the_command(engine):
-    dump = Path(__file__).parents[2] / "tests/cli/data/version_0_11.sql"
-    with contextlib.closing(sqlite3.connect("rowq.db")) as old:
-        old.executescript(dump.read_text())
-    with engine.begin() as connection, pytest.raises(rowq.ConfigError, match="rowq migrate"):
-        online(connection)
-    command("rowq", "migrate")
+def test_tables_of_an_unknown_version_are_refused(engine):
     with engine.begin() as connection:
+        connection.exec_driver_sql("CREATE TABLE rowq_migrations (version integer PRIMARY KEY)")
+    with engine.begin() as connection, pytest.raises(rowq.ConfigError, match="unknown version"):
         online(connection)
-    assert "deferred" in command("rowq", "ls")

@@ -1,8 +1,6 @@
 """The Django backend, in copies of the Django example."""
 
-import contextlib
 import shutil
-import sqlite3
 import uuid
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -139,14 +137,6 @@ def test_a_schedule_and_two_backends_with_their_own_attempts():
     patient = {"OPTIONS": {"MAX_ATTEMPTS": 3, "BACKOFF": (0.01, 0.01)}}
     configure(f"TASKS['patient'] = TASKS['default'] | {patient}")
     play("use_two_backends")
-
-
-def test_the_migration_upgrades_an_older_database():
-    configure("DB['NAME'] = 'rowq.db'")
-    with contextlib.closing(sqlite3.connect("rowq.db")) as old:
-        old.executescript((TESTS.parents[1] / "tests/cli/data/version_0_11.sql").read_text())
-    manage("migrate", "rowq")
-    assert "overridden" in command("rowq", "limit")
 
 
 @on("sqlite", "postgres")

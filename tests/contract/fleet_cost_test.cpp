@@ -20,7 +20,7 @@ protected:
         session().run("UPDATE jobs SET queue = concat('q', id % " + std::to_string(queues) + ")");
     }
 
-    // Runs a backlog of 100 ms jobs on 8 workers. Each used to take a claim and an ack.
+    // Runs a backlog of 100 ms jobs on 8 workers.
     void expect_cheap_backlog(
         const Relay& relay, const std::string& url, int queues, double margin = 1) {
         fill(queues, 500);

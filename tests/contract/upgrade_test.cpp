@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 class TableVersions : public QueueTest {
 protected:
-    void create_old_table(Broker& owner) {
+    void create_table_without_keys(Broker& owner) {
         create_standard_table(owner);
         session().run(
             std::string("DROP INDEX rowq_jobs_unique_key") + (mysql() ? " ON rowq_jobs" : ""));
@@ -78,10 +78,10 @@ TEST_P(TableVersions, a_new_table_has_both_keys) {
     EXPECT_EQ(drain(), "a");
 }
 
-TEST_P(TableVersions, an_old_table_works_unaltered_until_init_upgrades_it) {
+TEST_P(TableVersions, a_table_without_keys_works_unaltered_until_init_upgrades_it) {
     auto owner = broker();
-    create_old_table(owner);
-    const auto old_description = create_standard_table(owner);
+    create_table_without_keys(owner);
+    const auto without_keys = create_standard_table(owner);
     EXPECT_ANY_THROW(session().run("SELECT unique_key FROM rowq_jobs"));
     Publisher<std::string> publisher(owner, standard_table(), "q");
     publisher.push_many({"a", "cancelled"});
@@ -94,7 +94,7 @@ TEST_P(TableVersions, an_old_table_works_unaltered_until_init_upgrades_it) {
     create_standard_table(owner, {.key_index = true, .upgrade = true});
     for (const char* payload : {"c", "d"})
         publisher.push(payload, {.unique_key = "k", .partition_key = "ada"});
-    EXPECT_EQ(drain(old_description), "bc");
+    EXPECT_EQ(drain(without_keys), "bc");
     EXPECT_EQ(refusal(standard_table()), "");
     EXPECT_EQ(refusal(standard_table(), true), "");
     EXPECT_FALSE(recorder->has_said(Event::Type::warning, "index"));
@@ -129,7 +129,7 @@ ROWQ_CASES(LiveUpgrade, cases_where([](const Case& c) {
 
 TEST_P(LiveUpgrade, lets_writers_pass_while_it_waits_to_add_a_column) {
     auto owner = broker();
-    create_old_table(owner);
+    create_table_without_keys(owner);
     expect_writers_to_pass(owner, "ALTER TABLE");
 }
 

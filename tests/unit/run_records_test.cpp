@@ -43,9 +43,9 @@ TEST(RunRecords, of_the_largest_queues_shrink_to_a_common_size) {
     EXPECT_EQ(shares.bytes_of("new", true), 40);
 }
 
-TEST(RunRecords, follow_the_settings_that_version_0_11_has_stored) {
+TEST(RunRecords, ignore_settings_that_they_do_not_know) {
     EXPECT_EQ(
-        history::decode_settings(R"({"queue":"","log_bytes":7,"max_records":5})"),
+        history::decode_settings(R"({"log_bytes":7,"unknown":5})"),
         HistorySettings{.log_bytes = 7});
 }
 

@@ -37,7 +37,7 @@ struct Column {
     bool generated = false;
     TimeFormat format = TimeFormat::timestamp;
     bool is_lease_start = false;   // declared as locked_at
-    bool may_be_missing = false;   // standard tables of older versions lack it
+    bool may_be_missing = false;   // a standard table works without it
     bool infers_generated = false; // TOML omits `generated`, so `rowq push` asks the catalog
     bool is_implicit = false;      // see Table::implicit_header_column()
 };

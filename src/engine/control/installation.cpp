@@ -1,6 +1,5 @@
 #include "engine/control/installation.hpp"
 
-#include "engine/control/conversion.hpp"
 #include "engine/control/shared_state.hpp"
 #include "foundation/base/value_conversions.hpp"
 #include "storage/sql/control/migrations.hpp"
@@ -58,6 +57,21 @@ std::vector<std::string> tables_losing_jobs(
     return losing;
 }
 
+// Throws if any job table of the schema has a live worker.
+void require_no_workers(Schema& schema) {
+    const auto live = schema.read(sql::select_live_workers(schema.statements()));
+    if (live.rows() == 0) return;
+    const auto first = [&](std::size_t column) {
+        return printable(as_text(live.at(0, column)).value_or(""));
+    };
+    throw Error(
+        ErrorCode::invalid_config,
+        fmt::format(
+            "cannot uninstall rowq while worker {} runs rowq {} on the table {}: stop the workers of all job tables in "
+            "this schema ({} running); one that was killed counts for another 15 s",
+            first(0), first(1), first(2), live.rows()));
+}
+
 // Returns their versions.
 std::vector<int> apply_migrations(Schema& schema, int after_version) {
     std::vector<int> applied;
@@ -109,23 +123,8 @@ Installation inspect(Schema& schema) {
     return found;
 }
 
-void require_no_workers(Schema& schema, std::string_view action) {
-    const auto live = schema.read(sql::select_live_workers(schema.statements()));
-    if (live.rows() == 0) return;
-    const auto first = [&](std::size_t column) {
-        return printable(as_text(live.at(0, column)).value_or(""));
-    };
-    throw Error(
-        ErrorCode::invalid_config,
-        fmt::format(
-            "cannot {} while worker {} runs rowq {} on the table {}: stop the workers of all job tables in "
-            "this schema ({} running); one that was killed counts for another 15 s",
-            action, first(0), first(1), first(2), live.rows()));
-}
-
 MigrateResult migrate(Schema& schema) try {
     MigrateResult result{.known_version = sql::schema_version};
-    result.converted = convert_from_0_11(schema);
     const auto found = inspect(schema);
     result.version = std::max(found.version, sql::schema_version);
     if (!found.gap.empty() || found.version < sql::schema_version) {
@@ -162,7 +161,7 @@ UninstallResult uninstall(Schema& schema, const UninstallOptions& options) {
         refuse("a newer version may have added tables: use that version");
     const auto& statements = schema.statements();
     const auto tables = visible_tables(schema);
-    if (tables.contains(sql::workers_table)) require_no_workers(schema, "uninstall rowq");
+    if (tables.contains(sql::workers_table)) require_no_workers(schema);
 
     UninstallResult result;
     if (tables.contains(sql::registrations_table))

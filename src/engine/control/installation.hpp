@@ -13,13 +13,10 @@ struct Installation {
     std::string gap = {};
 };
 
-// Both throw `invalid_config` if the tables are those of rowq 0.11, or declare that this rowq is too old
+// Both throw `invalid_config` if the tables are of an unknown version, or declare that this rowq is too old
 // for them. The version is 0 if none is recorded, and empty if its table is missing or unreadable.
 [[nodiscard]] std::optional<int> compatible_version(Schema& schema);
 [[nodiscard]] Installation inspect(Schema& schema);
-
-// Throws `invalid_config` if any job table of the schema has a live worker. `action` completes "cannot".
-void require_no_workers(Schema& schema, std::string_view action);
 
 // See the functions of the same names in <rowq/control.hpp>.
 MigrateResult migrate(Schema& schema);

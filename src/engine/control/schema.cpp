@@ -22,9 +22,8 @@ TableAccess locate(
     if (!std::holds_alternative<Null>(found.at(0, 2)))
         throw Error(
             ErrorCode::invalid_config,
-            fmt::format(
-                "the control tables are those of rowq 0.11 or earlier: stop the workers of that version, and run \"{}\"",
-                command_for("migrate", job_table)),
+            "the control tables are of an unknown version, because rowq_migrations has no column "
+            "schema_version: use the program that has created them, or another database or schema",
             {.table = job_table});
     const auto readable = as_bool(found.at(0, 1));
     if (!readable) return TableAccess::missing;
@@ -39,12 +38,6 @@ Schema::Schema(
       statements_(database.kind(), job_table) {
     if (lock_timeout < 1ms || lock_timeout > 24h)
         throw Error(ErrorCode::invalid_config, "the lock timeout must be between 1 ms and 24 h");
-}
-
-bool Schema::has_tables_of_0_11() {
-    const auto found = read(statements_.locate(sql::migrations_table));
-    statements_.set_schema(as_text(found.at(0, 0)).value_or(""));
-    return !std::holds_alternative<Null>(found.at(0, 2));
 }
 
 TableAccess Schema::locate(std::string_view control_table) {

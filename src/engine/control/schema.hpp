@@ -9,7 +9,7 @@ namespace rowq::detail::control {
 enum class TableAccess : std::uint8_t { missing, denied, readable };
 
 // Looks for a control table through `read`, and points `statements` at the schema where it belongs.
-// Throws `invalid_config` if that schema has the tables of rowq 0.11.
+// Throws `invalid_config` if the control tables of that schema are of an unknown version.
 [[nodiscard]] TableAccess locate(
     sql::ControlSql& statements, const std::string& job_table, std::string_view control_table,
     const std::function<db::Result(const std::string& statement)>& read);
@@ -30,8 +30,7 @@ public:
 
     [[nodiscard]] db::Database& database() const noexcept { return database_; }
 
-    // Both point statements() at the job table's schema. The second is like the function above.
-    [[nodiscard]] bool has_tables_of_0_11();
+    // Like the function above; points statements() at the job table's schema.
     [[nodiscard]] TableAccess locate(std::string_view control_table);
     // Throws `schema` unless `access` is readable. The message says how to make `feature` work.
     void require(TableAccess access, std::string_view feature, std::string_view grants) const;

@@ -10,8 +10,7 @@ namespace rowq::detail::history {
 // The form in which the control tables store a value of TableSql::incarnation(). Empty if that is.
 [[nodiscard]] std::string stored_incarnation(std::string_view created_at);
 
-// An incarnation is empty if the table has no created_at column, and in what rowq 0.11 has recorded.
-// It then matches any other.
+// An incarnation is empty if the table has no created_at column. It then matches any other.
 [[nodiscard]] inline bool may_be_same_job(std::string_view one, std::string_view other) noexcept {
     return one == other || one.empty() || other.empty();
 }

@@ -72,7 +72,7 @@ CREATE TABLE IF NOT EXISTS "rowq_workers" (
     heartbeat_ms bigint NOT NULL,
     PRIMARY KEY (table_name, id)
 );
-INSERT INTO rowq_workers VALUES('rowq_jobs','01a2d76a-8630-70e0-83b4-c2b76249bab3','host:14333','0.11.0','{"age_ms":7,"stopping":false,"subscriptions":[{"queue":"default","workers":1}]}',1798910412347);
+INSERT INTO rowq_workers VALUES('rowq_jobs','01a2d76a-8630-70e0-83b4-c2b76249bab3','host:14333','1.0.0-rc.1','{"age_ms":7,"stopping":false,"subscriptions":[{"queue":"default","workers":1}]}',1798910412347);
 CREATE TABLE IF NOT EXISTS "rowq_maintenance_leases" (
     table_name text COLLATE NOCASE NOT NULL,
     id text NOT NULL,

@@ -1,4 +1,4 @@
-"""Creates the job table and the control tables, or converts those of rowq 0.11.
+"""Creates the job table and the control tables.
 
 Reversing it keeps them, with their jobs.
 """

@@ -23,12 +23,22 @@ std::string ControlSql::locate(std::string_view control_table) const {
     if (kind_ != db::Kind::postgres)
         return fmt::format(
             "SELECT {}, ({}), ({})", text_or_null(schema_), select_if_exists(control_table),
-            select_if_exists(table_of_0_11));
+            select_if_version_is_unknown());
     return fmt::format(
         "SELECT name, has_table_privilege(to_regclass(quote_ident(name) || '.{}'), 'SELECT'),"
-        " CAST(to_regclass(quote_ident(name) || '.{}') AS text)"
+        " (SELECT 1 FROM pg_class c WHERE c.oid = to_regclass(quote_ident(name) || '.{}') AND NOT EXISTS"
+        " (SELECT 1 FROM pg_attribute WHERE attrelid = c.oid AND attname = 'schema_version'))"
         " FROM (SELECT {} AS name) AS rowq_schema",
-        control_table, table_of_0_11, postgres_schema_name());
+        control_table, migrations_table, postgres_schema_name());
+}
+
+std::string ControlSql::select_if_version_is_unknown() const {
+    if (!is_mysql())
+        return select_if_exists(migrations_table) + " AND instr(sql, 'schema_version') = 0";
+    return fmt::format(
+        "SELECT NULLIF(max(column_name = 'schema_version'), 1) FROM information_schema.columns"
+        " WHERE table_schema = {} AND table_name = {}",
+        schema_.empty() ? "DATABASE()" : text_or_null(schema_), text_or_null(migrations_table));
 }
 
 std::string ControlSql::postgres_schema_name() const {

@@ -35,9 +35,6 @@ inline constexpr std::array control_tables{
     unique_windows_table, promises_table,           waits_table,    wakeups_table,
     sweeps_table,         death_hooks_table};
 
-// Only rowq 0.11 and earlier versions have this table. Their conversion drops it last.
-inline constexpr std::string_view table_of_0_11 = "rowq_requests";
-
 // The maximum length of a queue's name in the control tables.
 inline constexpr std::size_t max_shared_queue_bytes = 255;
 
@@ -49,7 +46,7 @@ public:
 
     // Selects one row: the job table's schema (the default one if the table does not exist); whether
     // the user may read `control_table` there, which is NULL if that does not exist; and NULL unless
-    // the schema has table_of_0_11.
+    // the control tables are of an unknown version, because migrations_table lacks the column schema_version.
     [[nodiscard]] std::string locate(std::string_view control_table) const;
     // Sets the schema that locate() found. Until then, names are qualified like the job table's.
     void set_schema(std::string schema) { schema_ = std::move(schema); }
@@ -99,7 +96,8 @@ public:
     [[nodiscard]] std::string select_if_exists(std::string_view table) const;
 
 private:
-    [[nodiscard]] std::string postgres_schema_name() const; // an expression; see locate()
+    [[nodiscard]] std::string select_if_version_is_unknown() const; // not for PostgreSQL
+    [[nodiscard]] std::string postgres_schema_name() const;         // an expression; see locate()
     [[nodiscard]] std::string text_or_null(std::string_view text) const;
 
     db::Kind kind_;

@@ -12,6 +12,13 @@ namespace rowq::detail::sql {
 
 namespace {
 
+struct TableDefinition {
+    std::string_view name;
+    std::vector<std::string> columns; // each is a name, a space and a type
+    std::string primary_key;
+    std::vector<IndexParts> indexes = {};
+};
+
 // The types that the databases spell differently. MySQL needs a length for each column of an index.
 // Its binary collation still ignores trailing spaces, so text that must match exactly is varbinary there.
 struct ControlTypes {
@@ -198,8 +205,7 @@ std::string record_version(const ControlSql& control, int version, int compatibl
         control.on_duplicate("schema_version", ""));
 }
 
-} // namespace
-
+// The tables of version 1.
 std::vector<TableDefinition> baseline_tables(const ControlSql& control) {
     const ControlTypes types{control};
     std::vector<TableDefinition> tables;
@@ -224,6 +230,7 @@ std::string create_control_index(
         index.predicate.empty() ? "" : " WHERE " + index.predicate);
 }
 
+// Creates the table and its indexes, as far as they are missing.
 std::vector<std::string> create_control_table(
     const ControlSql& control, const TableDefinition& table) {
     auto parts = table.columns;
@@ -241,6 +248,8 @@ std::vector<std::string> create_control_table(
         control.pick("", " ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin", ""));
     return statements;
 }
+
+} // namespace
 
 // To change the control tables, append a migration and raise schema_version. Never edit one that has
 // been released.

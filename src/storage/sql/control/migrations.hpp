@@ -8,22 +8,6 @@ namespace rowq::detail::sql {
 // The version of the last of migrations().
 inline constexpr int schema_version = 1;
 
-struct TableDefinition {
-    std::string_view name;
-    std::vector<std::string> columns; // each is a name, a space and a type
-    std::string primary_key;
-    std::vector<IndexParts> indexes = {};
-};
-
-// The tables of version 1.
-[[nodiscard]] std::vector<TableDefinition> baseline_tables(const ControlSql& control);
-// Creates the table and its indexes, as far as they are missing.
-[[nodiscard]] std::vector<std::string> create_control_table(
-    const ControlSql& control, const TableDefinition& table);
-// On MySQL, fails if the index exists.
-[[nodiscard]] std::string create_control_index(
-    const ControlSql& control, std::string_view table, const IndexParts& index);
-
 struct Migration {
     int version = 0;
     std::vector<std::string> statements; // the last one records the version

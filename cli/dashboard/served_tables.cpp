@@ -38,8 +38,7 @@ std::size_t shared_pool_size(std::size_t tables) {
 
 } // namespace
 
-ServedTables::ServedTables(
-    const GlobalOptions& globals, const RedactionOptions& redaction)
+ServedTables::ServedTables(const GlobalOptions& globals, const RedactionOptions& redaction)
     : names_(names_to_serve(globals)),
       broker_(
           without_file_creation(globals.db), broker_options(globals)

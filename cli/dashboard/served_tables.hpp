@@ -18,11 +18,8 @@ namespace rowq::cli::dashboard {
 // Each table has its own cached results and cursors, so that none can reach another table.
 struct ServedTable {
     ServedTable(
-        Broker& broker, const GlobalOptions& globals,
-        const RedactionOptions& redaction_options)
-        : name(globals.table),
-          admin(broker, globals),
-          redaction(redaction_options) {}
+        Broker& broker, const GlobalOptions& globals, const RedactionOptions& redaction_options)
+        : name(globals.table), admin(broker, globals), redaction(redaction_options) {}
 
     const std::string name;
     LazyAdmin admin;
@@ -35,8 +32,7 @@ class ServedTables {
 public:
     // Serves the tables that --config names, or only that of --table. Does not connect. Throws for
     // a malformed connection URL, and like Redaction.
-    ServedTables(
-        const GlobalOptions& globals, const RedactionOptions& redaction);
+    ServedTables(const GlobalOptions& globals, const RedactionOptions& redaction);
 
     // Sorted, and never empty.
     [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }

@@ -61,7 +61,7 @@ protected:
     [[nodiscard]] std::multiset<std::string> places_of(const std::string& text) {
         std::multiset<std::string> places;
         for (const auto& name : session().column(
-                 of("SELECT tablename FROM pg_tables WHERE schemaname = 'public'",
+                 of("SELECT tablename FROM pg_tables WHERE schemaname = current_schema",
                     "SELECT name FROM sqlite_master WHERE type = 'table'", "SHOW TABLES"))) {
             for (const auto& row : session().rows("SELECT * FROM " + name)) {
                 for (const auto& value : row) {

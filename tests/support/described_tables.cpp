@@ -236,12 +236,12 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
 }
 
 std::string_view to_string(detail::sql::Output output) noexcept {
-    static constexpr std::array<std::string_view, 22> names{
-        "id",          "attempt", "token",         "incarnation", "headers",
-        "payload",     "data",    "lock",          "key",         "seen",
-        "queue",       "kind",    "partition key", "awaited",     "priority",
-        "retry_after", "version", "lease expired", "due time",    "created_at",
-        "json column"};
+    static constexpr std::array<std::string_view, 23> names{
+        "id",       "attempt",    "token",         "incarnation", "headers",
+        "payload",  "data",       "lock",          "key",         "seen",
+        "queue",    "kind",       "partition key", "unique key",  "job priority",
+        "awaited",  "priority",   "retry_after",   "version",     "lease expired",
+        "due time", "created_at", "json column"};
     return names.at(static_cast<std::size_t>(output));
 }
 

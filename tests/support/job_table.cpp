@@ -123,7 +123,7 @@ void insert_range(Session& session, long long first, long long last, const std::
 std::string instant_from_now(const TestDatabase& database, double seconds) {
     const std::string span = std::to_string(seconds);
     return database.of(
-               "(clock_timestamp() + interval '", "strftime('%Y-%m-%d %H:%M:%f000', 'now', '",
+               "(statement_timestamp() + interval '", "strftime('%Y-%m-%d %H:%M:%f000', 'now', '",
                "(UTC_TIMESTAMP(6) + INTERVAL ") +
            span + database.of(" seconds')", " seconds')", " SECOND)");
 }

@@ -16,6 +16,21 @@ namespace rowq::test {
 
 namespace {
 
+// Splits at the semicolons outside of quotes and of $$.
+std::vector<std::string> statements_of(const std::string& sql) {
+    std::vector<std::string> statements(1);
+    bool in_quotes = false, in_body = false;
+    for (std::size_t i = 0; i < sql.size(); ++i) {
+        if (sql[i] == '\'' && !in_body) in_quotes = !in_quotes;
+        if (sql.compare(i, 2, "$$") == 0 && !in_quotes) in_body = !in_body;
+        if (sql[i] == ';' && !in_quotes && !in_body)
+            statements.emplace_back();
+        else
+            statements.back() += sql[i];
+    }
+    return statements;
+}
+
 class PostgresSession final : public Session {
 public:
     explicit PostgresSession(const std::string& url)
@@ -27,7 +42,17 @@ public:
 
     void* handle() noexcept override { return connection_.get(); }
 
+    // Citus rejects most DDL that is sent together with other statements.
     Rows rows(const std::string& sql) override {
+        if (std::getenv("ROWQ_TEST_CITUS") == nullptr) return send(sql);
+        Rows last;
+        for (const auto& statement : statements_of(sql)) {
+            if (statement.find_first_not_of(" \n") != std::string::npos) last = send(statement);
+        }
+        return last;
+    }
+
+    Rows send(const std::string& sql) {
         const std::unique_ptr<PGresult, decltype(&PQclear)> result(
             PQexec(connection_.get(), sql.c_str()), PQclear);
         const auto status = PQresultStatus(result.get());

@@ -17,13 +17,18 @@ public:
     // The connection URL that reaches the database through this relay.
     [[nodiscard]] std::string url() const { return url_with(host_and_port()); }
 
-    // The same URL with another host, or a list of hosts. Of its options, only pool_mode stays.
+    // The same URL with another host, or a list of hosts. Of its options, only pool_mode and the search path stay.
     [[nodiscard]] std::string url_with(const std::string& hosts) const {
         const auto user = url_.find('@') + 1;
         const auto path = url_.substr(url_.find('/', user));
-        const auto pooling = option_of(url_, "pool_mode");
-        return url_.substr(0, user) + hosts + path.substr(0, path.find('?')) +
-               (pooling.empty() ? "" : "?pool_mode=" + pooling);
+        auto url = url_.substr(0, user) + hosts + path.substr(0, path.find('?'));
+        for (const std::string name : {"pool_mode", "options"}) {
+            const auto start = path.find(name + "=");
+            if (start == std::string::npos) continue;
+            url += url.find('?') == std::string::npos ? '?' : '&';
+            url += path.substr(start, path.find('&', start) - start);
+        }
+        return url;
     }
 
 private:

@@ -311,8 +311,7 @@ std::optional<JobDetails> find_job(const JobTables& tables, const Id& id) {
     const auto filter = tables.checked({.ids = {id}});
     if (!filter) return std::nullopt;
     const auto& view = tables.view();
-    const auto statement =
-        sql::select_jobs(view, *filter, 0, true);
+    const auto statement = sql::select_jobs(view, *filter, 0, true);
     auto result = tables.read(statement);
     if (result.rows() == 0) return std::nullopt;
     JobDetails details{read_job_info(tables, view, statement, result.row(0)), {}};

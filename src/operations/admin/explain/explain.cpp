@@ -700,8 +700,7 @@ Explanation gather_and_decide(
 std::optional<JobInfo> find_job_summary(const JobTables& tables, const Id& id) {
     const auto filter = tables.checked({.ids = {id}});
     if (!filter) return std::nullopt;
-    auto jobs = read_job_infos(
-        tables, tables.view(), *filter, 0);
+    auto jobs = read_job_infos(tables, tables.view(), *filter, 0);
     if (jobs.empty()) return std::nullopt;
     return std::move(jobs.begin()->second);
 }

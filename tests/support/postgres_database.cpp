@@ -128,22 +128,22 @@ private:
 };
 
 // Citus does not distribute new databases, so a test on Citus gets a distributed schema. Its direct
-// sessions lead to the coordinator, where DDL must run.
+// sessions lead to the coordinator, where DDL must run. tests/citus/run explains ROWQ_TEST_CITUS.
 class DistributedSchema final : public TestDatabase {
 public:
     DistributedSchema() : cluster_(std::getenv("ROWQ_TEST_POSTGRES")) {
         static std::atomic<int> count{0};
         name_ = "rowq_test_" + std::to_string(getpid()) + "_" + std::to_string(++count);
-        direct_ = url_ = cluster_ + (cluster_.find('?') == std::string::npos ? "?" : "&") +
-                         "options=-csearch_path%3D" + name_;
+        direct_ = cluster_ + (cluster_.find('?') == std::string::npos ? "?" : "&") +
+                  "options=-csearch_path%3D" + name_;
         PostgresSession session(cluster_);
         session.run("SET citus.enable_schema_based_sharding = on; CREATE SCHEMA " + name_);
         session.run("CREATE TABLE " + name_ + ".placement ()"); // the first table chooses the node
-        if (std::getenv("ROWQ_TEST_CITUS") == std::string_view("node"))
-            url_ += session.one(
-                "SELECT format('&host=%s&port=%s', nodename, nodeport) FROM pg_dist_shard JOIN"
-                " pg_dist_shard_placement USING (shardid) WHERE logicalrelid = to_regclass(" +
-                literal(name_ + ".placement") + ")");
+        node_ = direct_ +
+                session.one(
+                    "SELECT format('&host=%s&port=%s', nodename, nodeport) FROM pg_dist_shard JOIN"
+                    " pg_dist_shard_placement USING (shardid) WHERE logicalrelid = to_regclass(" +
+                    literal(name_ + ".placement") + ")");
     }
 
     ~DistributedSchema() override {
@@ -157,7 +157,13 @@ public:
     }
 
     [[nodiscard]] Server server() const noexcept override { return Server::postgres; }
-    [[nodiscard]] const std::string& url() const noexcept override { return url_; }
+    [[nodiscard]] const std::string& url() const noexcept override {
+        const std::string_view route = std::getenv("ROWQ_TEST_CITUS");
+        if (route == "coordinator") return direct_;
+        const bool is_ready =
+            route == "node" || connect()->one("SELECT to_regclass('rowq_migrations')") != "NULL";
+        return is_ready ? node_ : direct_;
+    }
     [[nodiscard]] std::unique_ptr<Session> connect() const override {
         return std::make_unique<PostgresSession>(direct_);
     }
@@ -166,7 +172,7 @@ private:
     std::string cluster_;
     std::string name_;
     std::string direct_;
-    std::string url_;
+    std::string node_;
 };
 
 } // namespace

@@ -113,9 +113,9 @@ PushResults UniquePush::execute() {
 
 // The common case in one round trip; on MySQL, a duplicate takes a second. In the caller's
 // REPEATABLE READ transaction, InnoDB would lock a gap of the index for sql::last_rank(). Citus
-// refuses that subquery.
+// refuses that subquery, so there a lookup comes first, and only a free key is inserted here.
 std::optional<PushResult> UniquePush::try_single_insert() {
-    if (keys_.size() > 1 || !keeps_ || writes_after_insert() || has_citus() ||
+    if (keys_.size() > 1 || !keeps_ || writes_after_insert() ||
         (!can_.on_conflict && transaction_.is_callers))
         return {};
     const ExistingJobs existing(database_, table_, transaction_, inserts_, policy_);
@@ -123,17 +123,20 @@ std::optional<PushResult> UniquePush::try_single_insert() {
     auto find = query::bind(table_.find_one, {.queue = queue_});
     find.parameters[0] = keys_.front();
     std::size_t next = 0;
-    auto chunk = inserts_.chunk(next, 1, std::array{Inserts::KeyedRow{0, keys_.front()}});
+    const auto rank = has_citus() ? std::optional<std::int64_t>(0) : std::nullopt;
+    auto chunk = inserts_.chunk(next, 1, std::array{Inserts::KeyedRow{0, keys_.front(), rank}});
     if (can_.on_conflict && !can_.single_writer) chunk.calls.push_back(find);
     db::Results results;
     Jobs jobs;
     try {
         transaction_.run([&](db::Transaction& in) {
+            if (rank && in.run({&find, 1}).front().rows() > 0) return in.finish({});
             if (!can_.single_writer) return results = in.finish(chunk.calls);
             results = in.run(chunk.calls); // without a network, only a duplicate needs the lookup
             if (results.front().rows() == 0) results.push_back(in.run({&find, 1}).front());
             return in.finish({});
         });
+        if (results.empty()) return {};
         if (!can_.on_conflict || results.front().rows() > 0)
             return PushResult{inserts_.ids(chunk.rows.front(), results.front()).front()};
         jobs = existing.decode(results[1], key);

@@ -60,12 +60,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- advisory_usual
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, key, lease expired
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, key, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM "jobs" WHERE
     "queue" = ?1 AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
     json_each(?3)), true)) ORDER BY "retry_after", "id" LIMIT ?4;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, lease expired
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
     "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND (?4 IS NULL OR COALESCE("id"
     NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5) UNION
@@ -74,7 +74,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
     "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", 'accounts-' ||
     COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
     JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR
@@ -128,7 +128,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_undated
 
--- claim: ?1 queue, ?2 excluded ids, ?3 limit, ?4 now -> id, key, lease expired
+-- claim: ?1 queue, ?2 excluded ids, ?3 limit, ?4 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
     "jobs" WHERE "queue" = ?1 AND "retry_after" IS NULL AND (?2 IS NULL OR COALESCE("id" NOT IN
     (SELECT value FROM json_each(?2)), true)) ORDER BY "retry_after", "id" LIMIT ?3) UNION ALL
@@ -136,7 +136,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?4 AND (?2 IS NULL OR COALESCE("id" NOT IN
     (SELECT value FROM json_each(?2)), true)) ORDER BY "retry_after", "id" LIMIT ?3) LIMIT ?3;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, lease expired
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
     "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND (?4 IS NULL OR COALESCE("id"
     NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5) UNION
@@ -145,7 +145,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     "retry_after" <= ?6 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
     true)) ORDER BY "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, json column, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, due time, payload, key
 SELECT "id", "retry_after", "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') FROM
     (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue"
     = ?2 AND ("retry_after" IS NULL OR "retry_after" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN
@@ -192,13 +192,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_full
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, version, lease expired
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS
     NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
     "priority", "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, version, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
     "queue" = ?4 AND "processed_at" IS NULL AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value
@@ -208,11 +208,11 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     "retry_after" <= ?7 AND "processed_at" IS NULL AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
     value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 queue -> version
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, priority, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, job priority, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
@@ -319,13 +319,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- advisory_keyed
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, version, lease expired
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "priority",
     "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, version, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
     "queue" = ?4 AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true))
@@ -335,11 +335,11 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
     "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 queue -> version
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, partition key, priority, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, partition key, job priority, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "priority" + 0,
     "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id
     FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <=
@@ -394,12 +394,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- advisory_one_queue
 
--- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, key, version, lease expired
+-- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN
     (SELECT value FROM json_each(?3)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?4;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, key, version, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND (?4
     IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "priority",
@@ -409,10 +409,10 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     (SELECT value FROM json_each(?4)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5)
     LIMIT ?5;
 
--- claim: ?1 cursor priority -> version
+-- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, priority, payload, key
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, due time, headers, job priority, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2 AND (?3 IS NULL OR

@@ -75,13 +75,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, json column, payload, lease expired, created_at
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, due time, payload, retry_after, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after", CASE WHEN
     "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND
     ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
     value FROM json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, json column, payload, lease expired, created_at
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, due time, payload, retry_after, lease expired
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after", CASE
     WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2
     AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR
@@ -154,7 +154,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_undated
 
--- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit, ?5 now -> id, json column, payload, lease expired
+-- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit, ?5 now -> id, due time, payload, retry_after
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE "queue" = ?1
     AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND (?3 IS NULL
     OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY "retry_after", "id"
@@ -163,7 +163,7 @@ SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" 
     <= ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER
     BY "retry_after", "id" LIMIT ?4) LIMIT ?4;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, json column, payload, lease expired
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, due time, payload, retry_after
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE "retry_after"
     IS ?1 AND "id" > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND
     (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY
@@ -231,7 +231,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_fifo
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, json column, headers, priority, payload, version, lease expired
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, due time, headers, job priority, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN
     "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" > rowq_first."priority" AND
@@ -312,7 +312,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, json column, headers, queue, priority, payload, version, lease expired
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, due time, headers, queue, job priority, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "priority" + 0, "payload",
     "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN
     "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" > rowq_first."priority" AND
@@ -425,7 +425,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 skips suspects, ?7 limit -> id, attempt, json column, headers, priority, payload, version, lease expired, created_at
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 skips suspects, ?7 limit -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
     "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
@@ -434,7 +434,7 @@ SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "
     (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) ORDER BY "priority", "retry_after", "id" LIMIT
     ?7;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 skips suspects, ?8 limit, ?9 now -> id, attempt, json column, headers, priority, payload, version, lease expired, created_at
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 skips suspects, ?8 limit, ?9 now -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0,
     "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM
     "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND
@@ -449,7 +449,7 @@ SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "p
     json_each(?6)), true)) AND NOT ("locked_until" IS NOT NULL AND ?7 = 1 AND (COALESCE("attempt",
     1) + 0 BETWEEN 24 AND 25)) ORDER BY "priority", "retry_after", "id" LIMIT ?8) LIMIT ?8;
 
--- claim: ?1 cursor priority, ?2 queue -> version
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
@@ -571,14 +571,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, json column, partition key, priority, payload, version, lease expired, created_at
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, due time, partition key, job priority, payload, priority, retry_after, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "priority" + 0,
     "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND ("locked_until" IS
     NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
     json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, json column, partition key, priority, payload, version, lease expired, created_at
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, due time, partition key, job priority, payload, priority, retry_after, lease expired
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text),
     "priority" + 0, "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
     1 END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4
@@ -591,7 +591,7 @@ SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account
     COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY "priority",
     "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
--- claim: ?1 cursor priority, ?2 queue -> version
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
@@ -658,7 +658,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- lease_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids -> id, attempt, json column, partition key, priority, payload, version, lease expired
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids -> id, attempt, due time, partition key, job priority, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "priority" + 0, "payload",
     "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN
     "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "account" = ?3 AND "priority" >
@@ -759,14 +759,14 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, json column, headers, priority, payload, version, lease expired, created_at
+-- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
     "priority" IS ?1 AND "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3)
     AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
     "priority", "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, json column, headers, priority, payload, version, lease expired, created_at
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0,
     "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM
     "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS NULL
@@ -778,7 +778,7 @@ SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "p
     "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
     true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- claim: ?1 cursor priority -> version
+-- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
 -- claim: ?1 expiry, ?2 ids
@@ -887,12 +887,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- lease_rows
 
--- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data, created_at
+-- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data, lease expired
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
     THEN 1 END FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND (?2 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) ORDER BY "id" LIMIT ?3;
 
--- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data, created_at
+-- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data, lease expired
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
     THEN 1 END FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND
     (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY "id"

@@ -56,12 +56,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- row_lock_usual
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, lease expired
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND (?3 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY "retry_after", "id"
     LIMIT ?4;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, lease expired
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND
     "queue" = ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true))
     ORDER BY "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM
@@ -69,7 +69,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id"
     LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
     AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
@@ -121,14 +121,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_undated
 
--- claim: ?1 queue, ?2 excluded ids, ?3 limit, ?4 now -> id, lease expired
+-- claim: ?1 queue, ?2 excluded ids, ?3 limit, ?4 now -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" IS NULL
     AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) ORDER BY
     "retry_after", "id" LIMIT ?3) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs"
     WHERE "queue" = ?1 AND "retry_after" <= ?4 AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value
     FROM json_each(?2)), true)) ORDER BY "retry_after", "id" LIMIT ?3) LIMIT ?3;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, lease expired
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND
     "queue" = ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true))
     ORDER BY "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM
@@ -136,7 +136,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 
     (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
     "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, json column, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, due time, payload
 SELECT "id", "retry_after", "payload" FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN
     "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND ("retry_after" IS NULL OR "retry_after" <= ?3)
     AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
@@ -182,7 +182,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_fifo
 
--- claim: ?1 now, ?2 queue, ?3 excluded ids -> id, version, lease expired
+-- claim: ?1 now, ?2 queue, ?3 excluded ids -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <=
     ?1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" >
     rowq_first."priority" AND "retry_after" <= ?1 AND "processed_at" IS NULL ORDER BY "priority",
@@ -191,7 +191,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHE
     rowq_first) AND "queue" = ?2 AND "retry_after" <= ?1 AND "processed_at" IS NULL AND (?3 IS NULL
     OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, priority, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, job priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload" FROM
     (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue"
     = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN
@@ -252,7 +252,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 excluded ids -> id, queue, version, lease expired
+-- claim: ?1 now, ?2 queue, ?3 excluded ids -> id, queue, priority, retry_after
 SELECT "id", "queue", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN
     "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" >
     rowq_first."priority" AND "retry_after" <= ?1 AND "processed_at" IS NULL ORDER BY "priority",
@@ -289,7 +289,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     NOT IN (SELECT value FROM json_each(?4)), true)) AND COALESCE(CAST("queue" AS text) COLLATE
     BINARY NOT IN (SELECT value FROM json_each(?5)), true)) LIMIT ?6;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, queue, priority, payload
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, due time, headers, queue, job priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "priority" + 0, "payload"
     FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" =
     rowq_id AND "queue" = rowq_row."queue" AND "retry_after" <= ?2 AND "processed_at" IS NULL AND
@@ -351,12 +351,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- row_lock_isolated
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, version, lease expired
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
     "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
     true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, version, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND (?5 IS NULL OR COALESCE("id" NOT IN
     (SELECT value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6)
@@ -365,11 +365,11 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
     COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
     "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 queue -> version
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, priority, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, job priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload" FROM
     (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue"
     = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
@@ -423,12 +423,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_full
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, version, lease expired
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
     "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
     value FROM json_each(?4)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, version, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at" IS NULL AND (?5 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
@@ -437,11 +437,11 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
     ?7 AND "processed_at" IS NULL AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
     json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 queue -> version
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, priority, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, job priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload" FROM
     (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue"
     = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN
@@ -546,12 +546,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_keyed
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, version, lease expired
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
     "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
     true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, version, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND (?5 IS NULL OR COALESCE("id" NOT IN
     (SELECT value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6)
@@ -560,11 +560,11 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
     COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
     "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 queue -> version
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, partition key, priority, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, partition key, job priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "priority" + 0,
     "payload" FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" =
     rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
@@ -618,7 +618,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids -> id, partition key, version, lease expired
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids -> id, partition key, priority, retry_after
 SELECT "id", "account", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN
     "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "account" =
     ?3 AND "priority" > rowq_first."priority" AND "retry_after" <= ?1 AND "processed_at" IS NULL
@@ -658,7 +658,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     value FROM json_each(?4)), true)) AND COALESCE(CAST("account" AS text) COLLATE BINARY NOT IN
     (SELECT value FROM json_each(?5)), true)) LIMIT ?6;
 
--- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, json column, partition key, priority, payload
+-- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, due time, partition key, job priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "priority" + 0, "payload" FROM
     (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id
     AND "queue" = ?2 AND "account" = rowq_row."account" AND "retry_after" <= ?3 AND "processed_at"
@@ -707,12 +707,12 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- row_lock_one_queue
 
--- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, version, lease expired
+-- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2
     AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY
     "priority", "retry_after", "id" LIMIT ?4;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, version, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
     json_each(?4)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5) UNION ALL SELECT *
@@ -720,10 +720,10 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
     "retry_after" > ?2 AND "retry_after" <= ?6 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value
     FROM json_each(?4)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 cursor priority -> version
+-- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, priority, payload
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, due time, headers, job priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload" FROM
     (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND
     "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)),

@@ -1,9 +1,9 @@
 // Accepts connections on one thread, and serves each on a thread of its own.
 #pragma once
 
-#include "foundation/platform/pollable_flag.hpp"
-#include "foundation/platform/sockets.hpp"
-#include "foundation/platform/threads.hpp"
+#include "core/foundation/platform/pollable_flag.hpp"
+#include "core/foundation/platform/sockets.hpp"
+#include "core/foundation/platform/threads.hpp"
 
 #include <cerrno>
 #include <chrono>

@@ -1,7 +1,7 @@
 // Buffers lines of text in bounded memory by spilling them to a temporary file.
 #include "line_spool.hpp"
 
-#include "foundation/platform/files.hpp"
+#include "core/foundation/platform/files.hpp"
 
 #include <algorithm>
 #include <cerrno>

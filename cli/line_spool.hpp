@@ -1,7 +1,7 @@
 // Buffers lines of text in bounded memory by spilling them to a temporary file.
 #pragma once
 
-#include "foundation/platform/descriptor.hpp"
+#include "core/foundation/platform/descriptor.hpp"
 
 #include <cstddef>
 #include <string>

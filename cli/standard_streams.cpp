@@ -1,6 +1,6 @@
 #include "standard_streams.hpp"
 
-#include "foundation/platform/threads.hpp"
+#include "core/foundation/platform/threads.hpp"
 
 #include <rowq/clock.hpp>
 

@@ -67,7 +67,7 @@ endfunction()
 
 # Settings of the libraries. A static Broker can use them before any of their objects has been
 # constructed, and after those have been destroyed. So no static or thread-local object may need either
-# step; see src/foundation/base/never_destroyed.hpp. Only clang has these warnings.
+# step; see src/core/foundation/base/never_destroyed.hpp. Only clang has these warnings.
 function(rowq_library target)
     rowq_target(${target})
     set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON)

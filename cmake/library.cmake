@@ -3,18 +3,18 @@
 file(GLOB_RECURSE rowq_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*.cpp)
 list(FILTER rowq_sources EXCLUDE REGEX "/src/operations/metrics/[^/]*$")   # see metrics.cmake
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND NOT ROWQ_POSIX)
-    list(FILTER rowq_sources EXCLUDE REGEX "/src/foundation/platform/posix/")
+    list(FILTER rowq_sources EXCLUDE REGEX "/src/core/foundation/platform/posix/")
 else()
-    list(FILTER rowq_sources EXCLUDE REGEX "/src/foundation/platform/linux/")
+    list(FILTER rowq_sources EXCLUDE REGEX "/src/core/foundation/platform/linux/")
 endif()
 if(NOT ROWQ_POSTGRES)
-    list(FILTER rowq_sources EXCLUDE REGEX "/src/storage/db/postgres/")
+    list(FILTER rowq_sources EXCLUDE REGEX "/src/core/storage/db/postgres/")
 endif()
 if(NOT ROWQ_MYSQL)
-    list(FILTER rowq_sources EXCLUDE REGEX "/src/storage/db/mysql/")
+    list(FILTER rowq_sources EXCLUDE REGEX "/src/core/storage/db/mysql/")
 endif()
 if(NOT ROWQ_SQLITE)
-    list(FILTER rowq_sources EXCLUDE REGEX "/src/storage/db/sqlite/")
+    list(FILTER rowq_sources EXCLUDE REGEX "/src/core/storage/db/sqlite/")
 endif()
 if(NOT rowq_sources)   # CMake requires at least one source
     file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cpp CONTENT "")
@@ -24,7 +24,7 @@ endif()
 add_library(rowq STATIC ${rowq_sources})
 rowq_library(rowq)
 rowq_define_drivers(rowq)
-set_source_files_properties(${PROJECT_SOURCE_DIR}/src/foundation/base/version.cpp PROPERTIES
+set_source_files_properties(${PROJECT_SOURCE_DIR}/src/core/foundation/base/version.cpp PROPERTIES
     COMPILE_DEFINITIONS ROWQ_VERSION="${rowq_version}")
 rowq_unity_by_folder(rowq ${PROJECT_SOURCE_DIR}/src)
 target_include_directories(rowq

@@ -1,6 +1,6 @@
 // Publishes to NATS JetStream. Each message is a request, which its stream answers once it is stored.
 #include "address.hpp"
-#include "foundation/platform/threads.hpp"
+#include "core/foundation/platform/threads.hpp"
 
 #include <rowq/internal/certificates.hpp>
 #include <rowq/internal/text.hpp>

@@ -18,7 +18,7 @@
 #include <amqp_tcp_socket.h>
 #endif
 
-#include "foundation/platform/socket_options.hpp"
+#include "core/foundation/platform/socket_options.hpp"
 
 #include <algorithm>
 #include <utility>

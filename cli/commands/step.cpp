@@ -1,8 +1,8 @@
 // rowq step and rowq job: what the script of a running job asks of its worker.
 #include "commands/commands.hpp"
 #include "exec/call_server.hpp"
-#include "foundation/platform/system.hpp"
-#include "foundation/platform/threads.hpp"
+#include "core/foundation/platform/system.hpp"
+#include "core/foundation/platform/threads.hpp"
 #include "parsing.hpp"
 #include "result_output.hpp"
 #include "standard_streams.hpp"

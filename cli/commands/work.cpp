@@ -2,7 +2,7 @@
 // those of `rowq relay`, which publishes it.
 #include "commands/commands.hpp"
 #include "commands/work_command.hpp"
-#include "foundation/platform/memory.hpp"
+#include "core/foundation/platform/memory.hpp"
 #include "option_flags.hpp"
 #include "parsing.hpp"
 

@@ -1,6 +1,6 @@
 #include "exec/call_server.hpp"
 
-#include "foundation/platform/system.hpp"
+#include "core/foundation/platform/system.hpp"
 
 #include <rowq/failure.hpp>
 

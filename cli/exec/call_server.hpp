@@ -7,7 +7,7 @@
 
 #include "acceptor.hpp"
 #include "exec/run_command.hpp"
-#include "foundation/platform/sockets.hpp"
+#include "core/foundation/platform/sockets.hpp"
 #include "resident/channel.hpp"
 #include "resident/dispatcher.hpp"
 

@@ -1,6 +1,6 @@
 #include "exec/kill_session.hpp"
 
-#include "foundation/platform/processes.hpp"
+#include "core/foundation/platform/processes.hpp"
 
 #include <csignal>
 

@@ -1,6 +1,6 @@
 #include "exec/output_relay.hpp"
 
-#include "foundation/platform/threads.hpp"
+#include "core/foundation/platform/threads.hpp"
 #include "standard_streams.hpp"
 
 #include <poll.h>

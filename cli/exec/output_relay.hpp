@@ -2,7 +2,7 @@
 // tell which job has printed a line. So it writes to pipes, and the worker passes their contents on.
 #pragma once
 
-#include "foundation/platform/descriptor.hpp"
+#include "core/foundation/platform/descriptor.hpp"
 
 #include <rowq/log.hpp>
 

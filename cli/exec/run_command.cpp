@@ -3,9 +3,9 @@
 
 #include "exec/kill_session.hpp"
 #include "exec/output_relay.hpp"
-#include "foundation/platform/files.hpp"
-#include "foundation/platform/processes.hpp"
-#include "foundation/platform/system.hpp"
+#include "core/foundation/platform/files.hpp"
+#include "core/foundation/platform/processes.hpp"
+#include "core/foundation/platform/system.hpp"
 
 #include <poll.h>
 #include <sys/wait.h>

@@ -2,7 +2,7 @@
 #include "exec/watchdog.hpp"
 
 #include "exec/kill_session.hpp"
-#include "foundation/platform/threads.hpp"
+#include "core/foundation/platform/threads.hpp"
 
 #include <poll.h>
 #include <sys/wait.h>

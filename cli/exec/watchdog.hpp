@@ -1,8 +1,8 @@
 // Kills running commands when their worker dies.
 #pragma once
 
-#include "foundation/platform/descriptor.hpp"
-#include "foundation/platform/pollable_flag.hpp"
+#include "core/foundation/platform/descriptor.hpp"
+#include "core/foundation/platform/pollable_flag.hpp"
 
 #include <sys/types.h>
 

@@ -1,6 +1,6 @@
 #include "post/reachability.hpp"
 
-#include "foundation/platform/threads.hpp"
+#include "core/foundation/platform/threads.hpp"
 #include "post/response_rules.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "resident/channel.hpp"
 
-#include "foundation/platform/socket_options.hpp"
+#include "core/foundation/platform/socket_options.hpp"
 
 #include <fmt/format.h>
 #include <poll.h>

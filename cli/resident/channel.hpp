@@ -1,7 +1,7 @@
 // One end of a Unix socket that carries messages.
 #pragma once
 
-#include "foundation/platform/descriptor.hpp"
+#include "core/foundation/platform/descriptor.hpp"
 #include "resident/message.hpp"
 
 #include <mutex>

@@ -1,6 +1,6 @@
 #include "resident/workers.hpp"
 
-#include "foundation/platform/threads.hpp"
+#include "core/foundation/platform/threads.hpp"
 
 #include <rowq/internal/text.hpp>
 

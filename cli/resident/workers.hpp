@@ -4,7 +4,7 @@
 // has to answer a ping. One that is slow to answer loses its turn, and no job is claimed for it until it answers.
 #pragma once
 
-#include "foundation/platform/pollable_flag.hpp"
+#include "core/foundation/platform/pollable_flag.hpp"
 #include "resident/claim_limit.hpp"
 #include "resident/conversation.hpp"
 #include "resident/settlements.hpp"

@@ -1,9 +1,9 @@
 #include "supervisor/child_process.hpp"
 
 #include "exec/kill_session.hpp"
-#include "foundation/platform/memory.hpp"
-#include "foundation/platform/processes.hpp"
-#include "foundation/platform/sockets.hpp"
+#include "core/foundation/platform/memory.hpp"
+#include "core/foundation/platform/processes.hpp"
+#include "core/foundation/platform/sockets.hpp"
 
 #include <fmt/format.h>
 #include <sys/wait.h>

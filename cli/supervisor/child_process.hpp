@@ -3,7 +3,7 @@
 
 #include "exec/output_relay.hpp"
 #include "exec/run_command.hpp"
-#include "foundation/platform/pollable_flag.hpp"
+#include "core/foundation/platform/pollable_flag.hpp"
 #include "resident/worker.hpp"
 #include "supervisor/private_listener.hpp"
 

@@ -1,6 +1,6 @@
 #include "supervisor/private_listener.hpp"
 
-#include "foundation/platform/sockets.hpp"
+#include "core/foundation/platform/sockets.hpp"
 
 #include <stdlib.h>
 #include <sys/socket.h>

@@ -2,7 +2,7 @@
 // abstract namespace, a path works in the same way in every language.
 #pragma once
 
-#include "foundation/platform/descriptor.hpp"
+#include "core/foundation/platform/descriptor.hpp"
 
 #include <string>
 

@@ -1,6 +1,6 @@
 #include "supervisor/supervisor.hpp"
 
-#include "foundation/platform/threads.hpp"
+#include "core/foundation/platform/threads.hpp"
 
 #include <fmt/format.h>
 #include <poll.h>

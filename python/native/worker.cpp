@@ -1,6 +1,6 @@
 #include "worker.hpp"
 
-#include "foundation/platform/threads.hpp"
+#include "core/foundation/platform/threads.hpp"
 #include "resident/worker_pools.hpp"
 
 #include <rowq/internal/background.hpp>

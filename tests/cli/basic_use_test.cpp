@@ -1,6 +1,6 @@
 // Tests normal use of the CLI on every database and claim strategy.
 #include "cli/program_fixture.hpp"
-#include "storage/db/url.hpp"
+#include "core/storage/db/url.hpp"
 
 #include <algorithm>
 #include <sstream>

@@ -1,6 +1,6 @@
 // SIGTERM stops a process gracefully although nobody reads its output.
 #include "cli/program_fixture.hpp"
-#include "foundation/platform/descriptor.hpp"
+#include "core/foundation/platform/descriptor.hpp"
 
 #include <fcntl.h>
 #include <sys/wait.h>

@@ -1,6 +1,6 @@
 // Migrations of the control tables, and the registration of claim settings.
 #include "cli/program_fixture.hpp"
-#include "storage/sql/control/control_tables.hpp"
+#include "features/control/sql/control_tables.hpp"
 
 #include <rowq/control.hpp>
 

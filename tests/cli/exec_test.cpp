@@ -1,6 +1,6 @@
 // Tests the input, signals and file descriptors of --exec commands, even if the worker dies.
 #include "cli/program_fixture.hpp"
-#include "foundation/platform/system.hpp"
+#include "core/foundation/platform/system.hpp"
 #include "support/paths.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // An HTTP client that sends exactly the bytes that a test gives it.
 #pragma once
 
-#include "foundation/platform/descriptor.hpp"
+#include "core/foundation/platform/descriptor.hpp"
 
 #include <arpa/inet.h>
 #include <sys/socket.h>

@@ -1,6 +1,6 @@
 // The CLI falls back to polling when it cannot watch an SQLite file with inotify.
 #include "cli/program_fixture.hpp"
-#include "foundation/platform/system.hpp"
+#include "core/foundation/platform/system.hpp"
 #include "support/paths.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // Hostile rows, names and servers, and the secrets that must not reach them.
 #include "cli/program_fixture.hpp"
-#include "foundation/platform/descriptor.hpp"
+#include "core/foundation/platform/descriptor.hpp"
 
 #include <netinet/in.h>
 #include <nlohmann/json.hpp>

@@ -1,8 +1,8 @@
 // Pushing jobs inside a SOCI, libpqxx or SQLiteCpp transaction, and steps on a libpqxx connection.
 #if ROWQ_WITH_PQXX && ROWQ_WITH_SQLITECPP && ROWQ_WITH_SOCI
 
-#include "storage/db/mysql/url.hpp"
-#include "storage/db/url.hpp"
+#include "core/storage/db/mysql/url.hpp"
+#include "core/storage/db/url.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/bridges/pqxx.hpp>

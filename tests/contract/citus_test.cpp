@@ -1,5 +1,5 @@
 // What only a Citus cluster can show. The stage test-citus runs these tests beside the ordinary ones.
-#include "storage/db/database.hpp"
+#include "core/storage/db/database.hpp"
 #include "support/matrix.hpp"
 #include "support/postgres_database.hpp"
 

@@ -1,6 +1,6 @@
 // The roles that describe existing tables: status, filters, order, lease starts and epoch times.
-#include "storage/db/database.hpp"
-#include "storage/sql/schema/recommended_indexes.hpp"
+#include "core/storage/db/database.hpp"
+#include "core/storage/sql/schema/recommended_indexes.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 

@@ -1,5 +1,5 @@
 // The on-connect hook and the password callback.
-#include "storage/db/url.hpp"
+#include "core/storage/db/url.hpp"
 #include "support/matrix.hpp"
 #include "support/required.hpp"
 

@@ -1,6 +1,6 @@
 // Admin::doctor() names each problem that a test creates, and none on a healthy database.
 #include "operations/admin/init.hpp"
-#include "storage/sql/schema/create_table.hpp"
+#include "operations/sql/create_table.hpp"
 #include "support/matrix.hpp"
 #include "support/private_server.hpp"
 #include "support/required.hpp"

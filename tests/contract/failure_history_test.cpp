@@ -1,5 +1,5 @@
 // Settlements record failures in the job's row, and jobs die in place.
-#include "foundation/base/worker_name.hpp"
+#include "core/foundation/base/worker_name.hpp"
 #include "support/matrix.hpp"
 
 #include <nlohmann/json.hpp>

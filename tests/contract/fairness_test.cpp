@@ -1,5 +1,5 @@
 // Claims of one partition key, and subscriptions whose keys take turns.
-#include "engine/admission/due_keys.hpp"
+#include "features/limits/due_keys.hpp"
 #include "support/claiming.hpp"
 #include "support/matrix.hpp"
 

@@ -1,7 +1,7 @@
 // File locks for SQLite: within a process, between processes, and when the holder is killed or
 // suspended.
-#include "storage/db/ofd_file_locks.hpp"
-#include "storage/db/sqlite/shared_file.hpp"
+#include "core/storage/db/ofd_file_locks.hpp"
+#include "core/storage/db/sqlite/shared_file.hpp"
 #include "support/child.hpp"
 #include "support/sqlite_files.hpp"
 

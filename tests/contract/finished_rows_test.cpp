@@ -1,6 +1,6 @@
 // With the recommended indexes, claims and polls read neither finished rows nor the whole backlog.
-#include "engine/claim/open_queue.hpp"
-#include "foundation/base/value_conversions.hpp"
+#include "core/engine/claim/open_queue.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "support/matrix.hpp"
 #include "support/sqlite_steps.hpp"
 

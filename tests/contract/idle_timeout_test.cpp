@@ -1,6 +1,6 @@
 // rowq's own transactions have an idle timeout, which must not outlast them: the connection's next user may be a handler.
-#include "foundation/base/value_conversions.hpp"
-#include "storage/db/database.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/db/database.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 

@@ -1,7 +1,7 @@
 // A statement for one job never changes another row: not one that shares the job's id, and not one
 // that got the id after the job was deleted.
 #include "operations/adopt/table_survey.hpp"
-#include "storage/db/database.hpp"
+#include "core/storage/db/database.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/admin.hpp>

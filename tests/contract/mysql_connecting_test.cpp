@@ -5,8 +5,8 @@
 
 #if ROWQ_WITH_MYSQL
 
-#include "foundation/base/value_conversions.hpp"
-#include "storage/db/mysql/url.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/db/mysql/url.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>

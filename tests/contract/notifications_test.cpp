@@ -1,5 +1,5 @@
 // Notifications of new jobs between processes, through PostgreSQL's LISTEN/NOTIFY.
-#include "storage/db/database.hpp"
+#include "core/storage/db/database.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 

@@ -1,5 +1,5 @@
 // Pausing, cancelling and heartbeats: what workers and operators share through the control tables.
-#include "engine/broker/broker_core.hpp"
+#include "core/engine/broker/broker_core.hpp"
 #include "support/claiming.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"

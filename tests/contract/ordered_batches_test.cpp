@@ -1,5 +1,5 @@
 // Batch handlers on FIFO groups and ordered keys.
-#include "model/table/description.hpp"
+#include "core/model/table/description.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 

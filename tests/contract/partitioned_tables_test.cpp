@@ -1,5 +1,5 @@
 // Partitioned PostgreSQL tables: rows that move, ids that repeat, and partitions that come and go.
-#include "storage/sql/postgres/notify_trigger.hpp"
+#include "core/storage/sql/postgres/notify_trigger.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/admin.hpp>

@@ -1,6 +1,6 @@
 // An expired lease is evidence of a crash; an ordinary retry is not.
-#include "engine/claim/open_queue.hpp"
-#include "storage/db/pool.hpp"
+#include "core/engine/claim/open_queue.hpp"
+#include "core/storage/db/pool.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/kinds.hpp>

@@ -5,8 +5,8 @@
 
 #include "operations/admin/init.hpp"
 #include "operations/admin/source.hpp"
-#include "storage/db/prepared_statements.hpp"
-#include "storage/sql/schema/create_table.hpp"
+#include "core/storage/db/prepared_statements.hpp"
+#include "operations/sql/create_table.hpp"
 
 #include <limits>
 

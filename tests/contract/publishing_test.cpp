@@ -1,5 +1,5 @@
 // Publishing jobs: atomicity, returned ids and validation of options.
-#include "storage/db/database.hpp"
+#include "core/storage/db/database.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/json.hpp>

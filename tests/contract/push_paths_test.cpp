@@ -1,7 +1,7 @@
 // The ways to push: round trips, the pool's growth, options per job, and other database clients.
 #if ROWQ_WITH_POSTGRES && ROWQ_WITH_MYSQL && ROWQ_WITH_SQLITE
 
-#include "engine/notify/notifier.hpp"
+#include "core/engine/notify/notifier.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 

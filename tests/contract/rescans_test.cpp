@@ -1,5 +1,5 @@
 // Claims do not read a long head of finished or waiting jobs again and again, yet miss no job in it.
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "support/claiming.hpp"
 #include "support/matrix.hpp"
 #include "support/old_snapshot.hpp"

@@ -1,5 +1,5 @@
 // Stored schedules: declaring, running, policies and failures.
-#include "engine/cron/schedule_changes.hpp"
+#include "features/cron/schedule_changes.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 

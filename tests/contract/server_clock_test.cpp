@@ -1,6 +1,6 @@
 // The client's estimate of the database server's clock.
-#include "foundation/base/value_conversions.hpp"
-#include "storage/query/server_clock.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/query/server_clock.hpp"
 #include "support/matrix.hpp"
 
 namespace rowq::test { namespace {

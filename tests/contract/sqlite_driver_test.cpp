@@ -1,9 +1,9 @@
 // The SQLite driver: opening, values, statements, reads.
 #include "operations/admin/init.hpp"
 #include "operations/admin/source.hpp"
-#include "storage/db/sqlite/database.hpp"
-#include "storage/db/sqlite/shared_file.hpp"
-#include "storage/sql/schema/create_table.hpp"
+#include "core/storage/db/sqlite/database.hpp"
+#include "core/storage/db/sqlite/shared_file.hpp"
+#include "operations/sql/create_table.hpp"
 #include "support/sqlite_files.hpp"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // SQLite enforces foreign keys unless the connection URL turns them off.
-#include "storage/db/database.hpp"
-#include "storage/db/sqlite/shared_file.hpp"
+#include "core/storage/db/database.hpp"
+#include "core/storage/db/sqlite/shared_file.hpp"
 #include "support/matrix.hpp"
 
 #include <array>

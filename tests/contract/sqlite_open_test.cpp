@@ -1,6 +1,6 @@
 // Opening SQLite databases: errors, different paths to one file, and the registry of open files.
-#include "storage/db/sqlite/database.hpp"
-#include "storage/db/sqlite/shared_file.hpp"
+#include "core/storage/db/sqlite/database.hpp"
+#include "core/storage/db/sqlite/shared_file.hpp"
 #include "support/child.hpp"
 #include "support/sqlite_files.hpp"
 

@@ -1,6 +1,6 @@
 // SQLite's single writer: group commit, failures within a group, external locks and a full disk.
-#include "storage/db/sqlite/database.hpp"
-#include "storage/db/sqlite/shared_file.hpp"
+#include "core/storage/db/sqlite/database.hpp"
+#include "core/storage/db/sqlite/shared_file.hpp"
 #include "support/required.hpp"
 #include "support/small_disk.hpp"
 #include "support/sqlite_files.hpp"

@@ -1,5 +1,5 @@
 // Runs the generated SQL on real servers without a broker, to check its syntax and effects.
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "support/described_tables.hpp"
 #include "support/job_table.hpp"
 #include "support/required.hpp"

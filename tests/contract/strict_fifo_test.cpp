@@ -1,6 +1,6 @@
 // Strict FIFO order: no job overtakes a head that is delayed, backing off or dead.
-#include "model/table/description.hpp"
-#include "storage/sql/schema/recommended_indexes.hpp"
+#include "core/model/table/description.hpp"
+#include "core/storage/sql/schema/recommended_indexes.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/admin.hpp>

@@ -1,5 +1,5 @@
 // Timestamps do not depend on the time zone of the server, the session or the process.
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "support/matrix.hpp"
 
 #include <atomic>

@@ -1,7 +1,7 @@
 // Refusals on foreign tables and clusters, at startup and after a reconnect. A relay makes MariaDB
 // describe itself as a Galera node or as TiDB; `tools/stages test-clusters` uses real clusters.
-#include "storage/db/database.hpp"
-#include "storage/db/pool.hpp"
+#include "core/storage/db/database.hpp"
+#include "core/storage/db/pool.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 

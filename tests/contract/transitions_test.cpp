@@ -3,7 +3,7 @@
 //
 // A *trial* is one job and the events that happen to it. Many trials advance together, one event per
 // round, so that they share the waits for the background services.
-#include "model/lifecycle/transitions.hpp"
+#include "core/model/lifecycle/transitions.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/admin.hpp>

@@ -1,7 +1,7 @@
 // Unique jobs: conflict policies against waiting and running jobs, and concurrent pushes.
 #if ROWQ_WITH_POSTGRES && ROWQ_WITH_MYSQL && ROWQ_WITH_SQLITE
 
-#include "model/table/description.hpp"
+#include "core/model/table/description.hpp"
 #include "support/matrix.hpp"
 #include "support/native_handles.hpp"
 

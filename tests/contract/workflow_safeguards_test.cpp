@@ -5,9 +5,9 @@
 #include "contract/workflow_fixture.hpp"
 #include "features/workflow/retention.hpp"
 #include "features/workflow/wake_pass.hpp"
-#include "storage/sql/workflow/promises.hpp"
-#include "storage/sql/workflow/waits.hpp"
-#include "storage/sql/workflow/wakeups.hpp"
+#include "features/workflow/sql/promises.hpp"
+#include "features/workflow/sql/waits.hpp"
+#include "features/workflow/sql/wakeups.hpp"
 #include "support/step_session.hpp"
 
 #include <rowq/internal/step_call.hpp>

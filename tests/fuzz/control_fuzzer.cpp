@@ -1,11 +1,11 @@
 // The contents of the control tables: whatever a row holds, it is read into values that are safe to
 // use, or is rejected. The input is a JSON or text column, and its lines are the columns of a row.
-#include "engine/admission/limit_usage.hpp"
-#include "engine/control/heartbeat.hpp"
-#include "engine/control/limit_store.hpp"
-#include "engine/cron/definition.hpp"
-#include "foundation/base/json_object.hpp"
-#include "foundation/base/value_conversions.hpp"
+#include "features/limits/limit_usage.hpp"
+#include "features/control/heartbeat.hpp"
+#include "features/limits/limit_store.hpp"
+#include "features/cron/definition.hpp"
+#include "core/foundation/base/json_object.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "fuzz.hpp"
 
 #include <rowq/error.hpp>

@@ -1,5 +1,5 @@
 // Cron expressions: each is rejected with a printable error, or has a next time that matches it.
-#include "engine/cron/timing.hpp"
+#include "features/cron/timing.hpp"
 #include "fuzz.hpp"
 
 #include <rowq/error.hpp>

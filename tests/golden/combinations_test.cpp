@@ -1,5 +1,5 @@
 // Generates docs/reference/combinations.md from the rule table.
-#include "engine/preflight/rules.hpp"
+#include "core/engine/preflight/rules.hpp"
 #include "support/golden_file.hpp"
 
 #include <fmt/format.h>
@@ -26,7 +26,7 @@ TEST(Combinations, the_page_lists_every_rule) {
                 only_on.name.empty() ? "" : ", on ", only_on.name, reason, hint);
     }
     std::string page = R"(# Combining features
-<!-- Generated from src/engine/preflight/rules.cpp: run the golden tests with ROWQ_UPDATE_GOLDEN=1. -->
+<!-- Generated from src/core/engine/preflight/rules.cpp: run the golden tests with ROWQ_UPDATE_GOLDEN=1. -->
 
 A subscription's options work together, except as listed here. These combinations fail with
 `invalid_config` before any handler runs.

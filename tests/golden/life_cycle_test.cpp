@@ -1,5 +1,5 @@
 // Generates docs/explanations/life-cycle.md from the transition table.
-#include "model/lifecycle/transitions.hpp"
+#include "core/model/lifecycle/transitions.hpp"
 #include "support/golden_file.hpp"
 
 #include <fmt/format.h>
@@ -49,7 +49,7 @@ std::string transition_rows() {
 
 TEST(LifeCyclePage, shows_every_transition) {
     expect_golden("../../../docs/explanations/life-cycle.md", R"(# A job's life cycle
-<!-- Generated from src/model/lifecycle/transitions.cpp: run the golden tests with ROWQ_UPDATE_GOLDEN=1. -->
+<!-- Generated from src/core/model/lifecycle/transitions.cpp: run the golden tests with ROWQ_UPDATE_GOLDEN=1. -->
 
 A job is always in one state, which `rowq ls` shows. Workers, operators, unique pushes and retention all
 follow the same transitions. Whoever ends a job also frees its unique key, stores its result and

@@ -1,5 +1,5 @@
 // Compares the generated SQL with golden files, for each claim strategy and set of column roles.
-#include "storage/sql/schema/recommended_indexes.hpp"
+#include "core/storage/sql/schema/recommended_indexes.hpp"
 #include "support/described_tables.hpp"
 #include "support/golden_file.hpp"
 #include "support/job_table.hpp"

@@ -1,7 +1,7 @@
 // The features of one run of the model-based test. The test and its workers derive them from the seed.
 #pragma once
 
-#include "model/table/description.hpp"
+#include "core/model/table/description.hpp"
 
 #include <rowq/limit.hpp>
 #include <rowq/standard_table.hpp>

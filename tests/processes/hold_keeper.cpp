@@ -3,8 +3,8 @@
 //   hold_keeper URL NUMBER..
 //
 // Prints "held" or "refused" for each lock number in the arguments, then for each one on stdin.
-#include "storage/db/database.hpp"
-#include "storage/db/drivers.hpp"
+#include "core/storage/db/database.hpp"
+#include "core/storage/db/drivers.hpp"
 
 #include <rowq/error.hpp>
 

@@ -4,8 +4,8 @@
 //
 // ROWS is per thread; 0 means until killed. Prints "NAME-thread-row" for each committed row and
 // "error: .." for each failure.
-#include "storage/db/database.hpp"
-#include "storage/db/drivers.hpp"
+#include "core/storage/db/database.hpp"
+#include "core/storage/db/drivers.hpp"
 
 #include <rowq/error.hpp>
 

@@ -1,8 +1,8 @@
 // Opens a queue as a subscription does.
 #include "support/claiming.hpp"
 
-#include "engine/claim/claim_cursor.hpp"
-#include "engine/claim/session_claim.hpp"
+#include "core/engine/claim/claim_cursor.hpp"
+#include "core/engine/claim/session_claim.hpp"
 
 #include <chrono>
 #include <future>

@@ -1,10 +1,10 @@
 // Lets a test claim and settle jobs step by step, without a broker.
 #pragma once
 
-#include "engine/admission/admission.hpp"
-#include "engine/claim/claims.hpp"
-#include "engine/claim/open_queue.hpp"
-#include "engine/claim/settle/group_commit_settler.hpp"
+#include "core/engine/admission/admission.hpp"
+#include "core/engine/claim/claims.hpp"
+#include "core/engine/claim/open_queue.hpp"
+#include "core/engine/claim/settle/group_commit_settler.hpp"
 #include "support/databases.hpp"
 
 #include <rowq/table.hpp>

@@ -1,7 +1,7 @@
 // A private database for each test, with direct sessions that bypass rowq.
 #pragma once
 
-#include "storage/db/database_kind.hpp"
+#include "core/storage/db/database_kind.hpp"
 
 #include <memory>
 #include <optional>

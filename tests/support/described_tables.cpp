@@ -2,9 +2,9 @@
 // types.
 #include "support/described_tables.hpp"
 
-#include "storage/sql/push/insert.hpp"
-#include "storage/sql/reports/job_queries.hpp"
-#include "storage/sql/states/bulk_changes.hpp"
+#include "core/storage/sql/push/insert.hpp"
+#include "operations/sql/job_queries.hpp"
+#include "core/storage/sql/states/bulk_changes.hpp"
 #include "support/job_table.hpp"
 
 #include <array>

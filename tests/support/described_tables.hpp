@@ -1,7 +1,7 @@
 // Sample tables for each claim strategy and set of roles, used by golden and live-server tests.
 #pragma once
 
-#include "storage/sql/dialect.hpp"
+#include "core/storage/sql/dialect.hpp"
 #include "support/databases.hpp"
 
 #include <rowq/table.hpp>

@@ -1,7 +1,7 @@
 // Compares generated text with golden files in the repository.
 #pragma once
 
-#include "storage/sql/statement.hpp"
+#include "core/storage/sql/statement.hpp"
 
 #include <string>
 #include <string_view>

@@ -3,7 +3,7 @@
 
 #if ROWQ_WITH_MYSQL
 
-#include "storage/db/mysql/url.hpp"
+#include "core/storage/db/mysql/url.hpp"
 
 #include <mysql.h>
 #include <unistd.h>

@@ -3,7 +3,7 @@
 
 #if ROWQ_WITH_POSTGRES
 
-#include "storage/db/url.hpp"
+#include "core/storage/db/url.hpp"
 
 #include <libpq-fe.h>
 #include <unistd.h>

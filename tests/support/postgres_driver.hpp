@@ -1,7 +1,7 @@
 // Fixture for testing the PostgreSQL driver on a private database.
 #pragma once
 
-#include "storage/db/database.hpp"
+#include "core/storage/db/database.hpp"
 #include "support/databases.hpp"
 #include "support/relay.hpp"
 #include "support/required.hpp"

@@ -3,7 +3,7 @@
 
 #if ROWQ_WITH_SQLITE
 
-#include "storage/db/sqlite/handle.hpp"
+#include "core/storage/db/sqlite/handle.hpp"
 #include "support/sqlite_files.hpp"
 
 #include <sqlite3.h>

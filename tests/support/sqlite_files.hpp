@@ -1,8 +1,8 @@
 // Temporary folders and shorthands for using the SQLite driver.
 #pragma once
 
-#include "storage/db/database.hpp"
-#include "storage/db/drivers.hpp"
+#include "core/storage/db/database.hpp"
+#include "core/storage/db/drivers.hpp"
 
 #include <rowq/error.hpp>
 

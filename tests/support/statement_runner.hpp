@@ -1,7 +1,7 @@
-// Runs statements from src/storage/sql on a direct session, bypassing rowq's drivers.
+// Runs statements from src/core/storage/sql on a direct session, bypassing rowq's drivers.
 #pragma once
 
-#include "storage/sql/dialect.hpp"
+#include "core/storage/sql/dialect.hpp"
 #include "support/databases.hpp"
 
 #include <map>

@@ -1,5 +1,5 @@
 // Single decisions of the planner. fleet_simulation_test.cpp tests it at work.
-#include "engine/admission/planner.hpp"
+#include "features/limits/planner.hpp"
 
 #include <gtest/gtest.h>
 

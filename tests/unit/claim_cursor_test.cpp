@@ -1,5 +1,5 @@
 // Tests where ClaimCursor starts each claim, using simulated time.
-#include "engine/claim/claim_cursor.hpp"
+#include "core/engine/claim/claim_cursor.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests the startup checks that need no connection, and how findings become an Error.
-#include "engine/preflight/config_checks.hpp"
+#include "core/engine/preflight/config_checks.hpp"
 
 #include <rowq/table.hpp>
 

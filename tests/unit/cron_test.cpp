@@ -1,8 +1,8 @@
 // Cron expressions, time zones, missed runs and backoff, without a database.
-#include "engine/cron/definition.hpp"
-#include "engine/cron/due_runs.hpp"
-#include "engine/cron/schedule_runner.hpp"
-#include "foundation/base/value_conversions.hpp"
+#include "features/cron/definition.hpp"
+#include "features/cron/due_runs.hpp"
+#include "features/cron/schedule_runner.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "support/paths.hpp"
 #include "support/required.hpp"
 

@@ -1,8 +1,8 @@
 #include "fleet_simulation.hpp"
 
-#include "engine/consume/scheduler.hpp"
-#include "engine/notify/rota.hpp"
-#include "engine/notify/traffic_meter.hpp"
+#include "core/engine/consume/scheduler.hpp"
+#include "core/engine/notify/rota.hpp"
+#include "core/engine/notify/traffic_meter.hpp"
 
 #include <algorithm>
 #include <cmath>

@@ -5,7 +5,7 @@
 // when it is sent, and its answer arrives later. The same load always gives the same run.
 #pragma once
 
-#include "engine/admission/planner.hpp"
+#include "features/limits/planner.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The stored form of heartbeats.
-#include "engine/control/heartbeat.hpp"
+#include "features/control/heartbeat.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Which of a URL's hosts is used, and when it is given up.
-#include "storage/db/host_choice.hpp"
+#include "core/storage/db/host_choice.hpp"
 
 #include <gtest/gtest.h>
 

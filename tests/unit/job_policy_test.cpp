@@ -1,7 +1,7 @@
 // Delays and defaults after failures.
-#include "engine/consume/job_policy.hpp"
-#include "foundation/base/backoff.hpp"
-#include "foundation/base/stable_hash.hpp"
+#include "core/engine/consume/job_policy.hpp"
+#include "core/foundation/base/backoff.hpp"
+#include "core/foundation/base/stable_hash.hpp"
 
 #include <rowq/table.hpp>
 

@@ -1,5 +1,5 @@
 // Tests the state transitions of LeaseTable, individually and in every order.
-#include "engine/claim/lease/lease_table.hpp"
+#include "core/engine/claim/lease/lease_table.hpp"
 
 #include <gtest/gtest.h>
 

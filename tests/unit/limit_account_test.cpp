@@ -1,5 +1,5 @@
 // The arithmetic of limits, with several accounts on one simulated row.
-#include "engine/admission/limit_account.hpp"
+#include "features/limits/limit_account.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The text and JSON forms of log lines.
-#include "foundation/base/json_object.hpp"
+#include "core/foundation/base/json_object.hpp"
 
 #include <rowq/log.hpp>
 

@@ -1,7 +1,7 @@
 // Tests the classification of errors that a test server cannot be made to produce on demand.
 #if ROWQ_WITH_MYSQL
 
-#include "storage/db/mysql/error.hpp"
+#include "core/storage/db/mysql/error.hpp"
 
 #include <errmsg.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Payloads can be large, so they must be moved, never copied, between database and handler.
-#include "storage/query/bind.hpp"
+#include "core/storage/query/bind.hpp"
 
 #include <rowq/detail/batch_handler.hpp>
 
@@ -9,8 +9,8 @@
 #include <string_view>
 
 #if ROWQ_WITH_POSTGRES
-#include "storage/db/postgres/parameters.hpp"
-#include "storage/db/postgres/result_decoding.hpp"
+#include "core/storage/db/postgres/parameters.hpp"
+#include "core/storage/db/postgres/result_decoding.hpp"
 #endif
 
 namespace rowq::detail { namespace {

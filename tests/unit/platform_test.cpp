@@ -1,10 +1,10 @@
-// Tests what both variants of src/foundation/platform promise. `tools/stages test-posix` runs the second.
-#include "foundation/platform/files.hpp"
-#include "foundation/platform/memory.hpp"
-#include "foundation/platform/pollable_flag.hpp"
-#include "foundation/platform/processes.hpp"
-#include "foundation/platform/sockets.hpp"
-#include "storage/db/deadline.hpp"
+// Tests what both variants of src/core/foundation/platform promise. `tools/stages test-posix` runs the second.
+#include "core/foundation/platform/files.hpp"
+#include "core/foundation/platform/memory.hpp"
+#include "core/foundation/platform/pollable_flag.hpp"
+#include "core/foundation/platform/processes.hpp"
+#include "core/foundation/platform/sockets.hpp"
+#include "core/storage/db/deadline.hpp"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

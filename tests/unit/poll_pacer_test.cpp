@@ -1,5 +1,5 @@
 // Tests when PollPacer allows the next claim, using simulated time.
-#include "engine/consume/poll_pacer.hpp"
+#include "core/engine/consume/poll_pacer.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests the connection pool: fairness, reuse and failure handling.
-#include "storage/db/pool.hpp"
+#include "core/storage/db/pool.hpp"
 #include "support/eventually.hpp"
 
 #include <rowq/error.hpp>

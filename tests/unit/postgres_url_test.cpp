@@ -1,7 +1,7 @@
 // Tests PostgreSQL connection URLs: default libpq options and per-host connection attempts.
 #if ROWQ_WITH_POSTGRES
 
-#include "storage/db/postgres/url.hpp"
+#include "core/storage/db/postgres/url.hpp"
 
 #include <gtest/gtest.h>
 

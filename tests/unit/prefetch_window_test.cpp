@@ -1,5 +1,5 @@
 // Tests how many jobs a subscription prefetches.
-#include "engine/consume/prefetch_window.hpp"
+#include "core/engine/consume/prefetch_window.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests the per-connection cache of prepared statements.
-#include "storage/db/prepared_statements.hpp"
+#include "core/storage/db/prepared_statements.hpp"
 
 #include <gtest/gtest.h>
 

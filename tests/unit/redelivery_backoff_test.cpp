@@ -1,5 +1,5 @@
 // In-memory backoff and attempt counts.
-#include "engine/consume/redelivery_backoff.hpp"
+#include "core/engine/consume/redelivery_backoff.hpp"
 
 #include <gtest/gtest.h>
 

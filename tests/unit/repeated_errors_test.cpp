@@ -1,5 +1,5 @@
 // Which errors of a broker reach its log.
-#include "engine/broker/repeated_errors.hpp"
+#include "core/engine/broker/repeated_errors.hpp"
 
 #include <rowq/log.hpp>
 

@@ -1,5 +1,5 @@
 // Which process answers a notification.
-#include "engine/notify/rota.hpp"
+#include "core/engine/notify/rota.hpp"
 
 #include <gtest/gtest.h>
 

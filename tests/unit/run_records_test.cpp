@@ -1,5 +1,5 @@
-#include "engine/consume/run_records.hpp"
-#include "engine/history/queue_shares.hpp"
+#include "features/history/run_records.hpp"
+#include "features/history/queue_shares.hpp"
 
 #include <gtest/gtest.h>
 

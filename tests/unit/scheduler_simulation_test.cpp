@@ -1,5 +1,5 @@
 // Drives the real Scheduler through random schedules against a model of a table and its workers.
-#include "engine/consume/scheduler.hpp"
+#include "core/engine/consume/scheduler.hpp"
 
 #include <gtest/gtest.h>
 

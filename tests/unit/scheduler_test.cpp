@@ -1,5 +1,5 @@
 // Decisions of the scheduler about retries and suspects.
-#include "engine/consume/scheduler.hpp"
+#include "core/engine/consume/scheduler.hpp"
 
 #include <gtest/gtest.h>
 

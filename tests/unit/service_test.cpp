@@ -1,5 +1,5 @@
 // Tests the timer logic without threads, and the life cycle of a service with them.
-#include "foundation/runtime/service.hpp"
+#include "core/foundation/runtime/service.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // How schedulers behave in a shared pool, without threads or a clock.
-#include "engine/consume/shared_pool.hpp"
+#include "core/engine/consume/shared_pool.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // How the workers of a shared pool are divided.
-#include "engine/admission/slot_arbiter.hpp"
+#include "core/engine/admission/slot_arbiter.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SmallVector constructs and destroys each element exactly once, inline and on the heap.
-#include "foundation/base/small_vector.hpp"
+#include "core/foundation/base/small_vector.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests parsing of SQLite connection URLs.
-#include "storage/db/sqlite/url.hpp"
+#include "core/storage/db/sqlite/url.hpp"
 #include "support/sqlite_files.hpp"
 
 #include <gtest/gtest.h>

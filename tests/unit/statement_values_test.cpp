@@ -1,7 +1,7 @@
 // Tests parameter binding. A missing value is an error rather than NULL, as is an unknown database
 // kind.
-#include "storage/query/bind.hpp"
-#include "storage/sql/dialect.hpp"
+#include "core/storage/query/bind.hpp"
+#include "core/storage/sql/dialect.hpp"
 
 #include <rowq/error.hpp>
 

@@ -1,5 +1,5 @@
 // Tests validation and accessors of table descriptions.
-#include "model/table/description.hpp"
+#include "core/model/table/description.hpp"
 
 #include <rowq/table.hpp>
 

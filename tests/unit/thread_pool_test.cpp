@@ -1,5 +1,5 @@
 // Tests the thread pool that the workers of all subscriptions share.
-#include "foundation/runtime/thread_pool.hpp"
+#include "core/foundation/runtime/thread_pool.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The decision table of features and topologies, and how a server's variables name its cluster.
-#include "engine/preflight/topology.hpp"
+#include "core/engine/preflight/topology.hpp"
 
 #include <rowq/table.hpp>
 
@@ -9,7 +9,7 @@
 #include <string>
 
 #if ROWQ_WITH_MYSQL
-#include "storage/db/mysql/host_check.hpp"
+#include "core/storage/db/mysql/host_check.hpp"
 #endif
 
 namespace rowq::test { namespace {

@@ -1,5 +1,5 @@
 // When a process pauses its notifications, using simulated time.
-#include "engine/notify/traffic_meter.hpp"
+#include "core/engine/notify/traffic_meter.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Weighted round robin between partition keys.
-#include "engine/admission/turn_order.hpp"
+#include "features/limits/turn_order.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Tests connection URLs: driver selection, validation and password redaction.
-#include "storage/db/database.hpp"
-#include "storage/db/url.hpp"
+#include "core/storage/db/database.hpp"
+#include "core/storage/db/url.hpp"
 
 #include <rowq/error.hpp>
 

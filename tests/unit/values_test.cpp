@@ -1,6 +1,6 @@
 // Value conversions are exact or return nullopt.
-#include "foundation/base/value_conversions.hpp"
-#include "storage/db/query.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/db/query.hpp"
 
 #include <gtest/gtest.h>
 

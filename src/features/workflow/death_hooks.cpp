@@ -1,9 +1,9 @@
 #include "features/workflow/death_hooks.hpp"
 
-#include "engine/preflight/role_checks.hpp"
-#include "foundation/base/json_object.hpp"
-#include "storage/sql/schema/column_types.hpp"
-#include "storage/sql/workflow/jobs.hpp"
+#include "core/engine/preflight/role_checks.hpp"
+#include "core/foundation/base/json_object.hpp"
+#include "core/storage/sql/schema/column_types.hpp"
+#include "features/workflow/sql/jobs.hpp"
 
 #include <fmt/format.h>
 

@@ -4,8 +4,8 @@
 // have the callback ended the job. So a hook is a job, and the transition's own transaction inserts it.
 #pragma once
 
-#include "engine/consume/subscription_config.hpp"
-#include "engine/control/death_hooks.hpp"
+#include "core/engine/consume/subscription_config.hpp"
+#include "features/workflow/stored_hooks.hpp"
 #include "features/workflow/store.hpp"
 
 namespace rowq::detail::workflow {

@@ -1,10 +1,10 @@
 #include "features/workflow/effects.hpp"
 
-#include "engine/control/shared_state.hpp"
+#include "features/control/shared_state.hpp"
 #include "features/workflow/death_hooks.hpp"
 #include "features/workflow/wakeups.hpp"
-#include "storage/sql/workflow/job_groups.hpp"
-#include "storage/sql/workflow/waits.hpp"
+#include "features/workflow/sql/job_groups.hpp"
+#include "features/workflow/sql/waits.hpp"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "features/workflow/store.hpp"
-#include "storage/sql/control/death_hooks.hpp"
+#include "features/workflow/sql/death_hooks.hpp"
 
 namespace rowq::detail::workflow {
 

@@ -2,11 +2,11 @@
 #include "features/workflow/run.hpp"
 #include "features/workflow/wakeups.hpp"
 #include "features/workflow/workflow.hpp"
-#include "foundation/base/value_conversions.hpp"
-#include "storage/sql/workflow/job_groups.hpp"
-#include "storage/sql/workflow/jobs.hpp"
-#include "storage/sql/workflow/promises.hpp"
-#include "storage/sql/workflow/waits.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "features/workflow/sql/job_groups.hpp"
+#include "features/workflow/sql/jobs.hpp"
+#include "features/workflow/sql/promises.hpp"
+#include "features/workflow/sql/waits.hpp"
 
 #include <fmt/format.h>
 

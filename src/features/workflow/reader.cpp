@@ -1,10 +1,10 @@
 #include "features/workflow/reader.hpp"
 
 #include "features/workflow/wakeups.hpp"
-#include "storage/sql/workflow/job_groups.hpp"
-#include "storage/sql/workflow/jobs.hpp"
-#include "storage/sql/workflow/promises.hpp"
-#include "storage/sql/workflow/waits.hpp"
+#include "features/workflow/sql/job_groups.hpp"
+#include "features/workflow/sql/jobs.hpp"
+#include "features/workflow/sql/promises.hpp"
+#include "features/workflow/sql/waits.hpp"
 
 #include <fmt/format.h>
 

@@ -6,7 +6,7 @@
 // corrections; no other caller does.
 #pragma once
 
-#include "engine/history/incarnation.hpp"
+#include "core/model/lifecycle/incarnation.hpp"
 #include "features/workflow/store.hpp"
 
 namespace rowq::detail::workflow {

@@ -1,6 +1,6 @@
 #include "features/workflow/record.hpp"
 
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 
 #include <rowq/internal/text.hpp>
 

@@ -1,7 +1,7 @@
 // What a job stores about its steps and waits, and how that fits into rows of rowq_promises.
 #pragma once
 
-#include "storage/sql/workflow/workflow.hpp"
+#include "features/workflow/sql/workflow.hpp"
 
 namespace rowq::detail::workflow {
 

@@ -1,9 +1,9 @@
 #include "features/workflow/recorder.hpp"
 
-#include "foundation/base/backoff.hpp"
-#include "storage/sql/workflow/jobs.hpp"
-#include "storage/sql/workflow/promises.hpp"
-#include "storage/sql/workflow/steps.hpp"
+#include "core/foundation/base/backoff.hpp"
+#include "features/workflow/sql/jobs.hpp"
+#include "features/workflow/sql/promises.hpp"
+#include "features/workflow/sql/steps.hpp"
 
 #include <fmt/format.h>
 

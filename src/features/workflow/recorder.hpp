@@ -12,11 +12,11 @@
 // job with a journal marks its row, and the journal of a marked job is read before its handler runs.
 #pragma once
 
-#include "engine/consume/job.hpp"
+#include "core/engine/consume/job.hpp"
 #include "features/workflow/call_gate.hpp"
 #include "features/workflow/journal.hpp"
 #include "features/workflow/step_writer.hpp"
-#include "foundation/runtime/timeline.hpp"
+#include "core/foundation/runtime/timeline.hpp"
 
 namespace rowq::detail::workflow {
 

@@ -3,9 +3,9 @@
 #include "features/workflow/signals.hpp"
 #include "features/workflow/wake_pass.hpp"
 #include "features/workflow/wakeups.hpp"
-#include "storage/sql/workflow/job_groups.hpp"
-#include "storage/sql/workflow/promises.hpp"
-#include "storage/sql/workflow/waits.hpp"
+#include "features/workflow/sql/job_groups.hpp"
+#include "features/workflow/sql/promises.hpp"
+#include "features/workflow/sql/waits.hpp"
 
 #include <fmt/format.h>
 

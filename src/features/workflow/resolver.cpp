@@ -1,10 +1,10 @@
 #include "features/workflow/resolver.hpp"
 
-#include "engine/control/shared_state.hpp"
+#include "features/control/shared_state.hpp"
 #include "features/workflow/retention.hpp"
 #include "features/workflow/wakeups.hpp"
-#include "storage/sql/workflow/waits.hpp"
-#include "storage/sql/workflow/wakeups.hpp"
+#include "features/workflow/sql/waits.hpp"
+#include "features/workflow/sql/wakeups.hpp"
 
 #include <fmt/format.h>
 

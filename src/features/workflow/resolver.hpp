@@ -8,11 +8,11 @@
 //   maintains the table checks one page of waits every five seconds. If several do, they take turns.
 #pragma once
 
-#include "engine/control/death_hooks.hpp"
+#include "features/workflow/stored_hooks.hpp"
 #include "features/workflow/retention.hpp"
 #include "features/workflow/wake_pass.hpp"
-#include "foundation/runtime/service.hpp"
-#include "storage/sql/workflow/wakeups.hpp"
+#include "core/foundation/runtime/service.hpp"
+#include "features/workflow/sql/wakeups.hpp"
 
 #include <rowq/observer.hpp>
 

@@ -1,8 +1,8 @@
 #include "features/workflow/run.hpp"
 
 #include "features/workflow/death_hooks.hpp"
-#include "foundation/base/value_conversions.hpp"
-#include "storage/sql/workflow/waits.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "features/workflow/sql/waits.hpp"
 
 #include <rowq/failure.hpp>
 

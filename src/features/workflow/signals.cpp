@@ -2,11 +2,11 @@
 
 #include "features/workflow/call.hpp"
 #include "features/workflow/wakeups.hpp"
-#include "foundation/base/uuid.hpp"
-#include "storage/db/conflict_retry.hpp"
-#include "storage/sql/workflow/jobs.hpp"
-#include "storage/sql/workflow/promises.hpp"
-#include "storage/sql/workflow/steps.hpp"
+#include "core/foundation/base/uuid.hpp"
+#include "core/storage/db/conflict_retry.hpp"
+#include "features/workflow/sql/jobs.hpp"
+#include "features/workflow/sql/promises.hpp"
+#include "features/workflow/sql/steps.hpp"
 
 #include <fmt/format.h>
 

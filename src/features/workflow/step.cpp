@@ -1,7 +1,7 @@
 #include "features/workflow/step.hpp"
 
-#include "engine/consume/job_policy.hpp"
-#include "storage/sql/workflow/steps.hpp"
+#include "core/engine/consume/job_policy.hpp"
+#include "features/workflow/sql/steps.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

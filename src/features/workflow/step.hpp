@@ -5,7 +5,7 @@
 #pragma once
 
 #include "features/workflow/call.hpp"
-#include "foundation/base/backoff.hpp"
+#include "core/foundation/base/backoff.hpp"
 
 #include <rowq/internal/step_call.hpp>
 

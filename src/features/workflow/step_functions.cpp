@@ -1,9 +1,9 @@
 #include "features/workflow/step_functions.hpp"
 
-#include "foundation/platform/threads.hpp"
-#include "storage/db/conflict_retry.hpp"
-#include "storage/sql/postgres/citus.hpp"
-#include "storage/sql/workflow/jobs.hpp"
+#include "core/foundation/platform/threads.hpp"
+#include "core/storage/db/conflict_retry.hpp"
+#include "core/storage/sql/postgres/citus.hpp"
+#include "features/workflow/sql/jobs.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 #include "features/workflow/step_writer.hpp"
 
-#include "foundation/runtime/deadline.hpp"
-#include "storage/sql/workflow/steps.hpp"
-#include "storage/sql/workflow/workflow_queries.hpp"
+#include "core/foundation/runtime/deadline.hpp"
+#include "features/workflow/sql/steps.hpp"
+#include "features/workflow/sql/workflow_queries.hpp"
 
 #include <algorithm>
 

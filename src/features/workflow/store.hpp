@@ -4,15 +4,15 @@
 // *wait* links a job to a promise. Reader reads both, and workflow/effects.hpp changes them with their jobs.
 #pragma once
 
-#include "engine/control/table_poll.hpp"
-#include "engine/control/transitions.hpp"
-#include "engine/notify/notifier.hpp"
+#include "core/engine/notify/table_poll.hpp"
+#include "core/engine/transition/transitions.hpp"
+#include "core/engine/notify/notifier.hpp"
 #include "features/workflow/record.hpp"
-#include "foundation/base/value_conversions.hpp"
-#include "foundation/runtime/timeline.hpp"
-#include "storage/db/database.hpp"
-#include "storage/db/fork.hpp"
-#include "storage/sql/workflow/workflow.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "core/foundation/runtime/timeline.hpp"
+#include "core/storage/db/database.hpp"
+#include "core/storage/db/fork.hpp"
+#include "features/workflow/sql/workflow.hpp"
 
 #include <rowq/clock.hpp>
 

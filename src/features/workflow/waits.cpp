@@ -1,10 +1,10 @@
 #include "features/workflow/waits.hpp"
 
 #include "features/workflow/signals.hpp"
-#include "foundation/base/stable_hash.hpp"
-#include "storage/sql/push/unique_keys.hpp"
-#include "storage/sql/workflow/job_groups.hpp"
-#include "storage/sql/workflow/waits.hpp"
+#include "core/foundation/base/stable_hash.hpp"
+#include "features/unique/sql/unique_keys.hpp"
+#include "features/workflow/sql/job_groups.hpp"
+#include "features/workflow/sql/waits.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

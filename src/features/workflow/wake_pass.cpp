@@ -3,10 +3,10 @@
 #include "features/workflow/death_hooks.hpp"
 #include "features/workflow/effects.hpp"
 #include "features/workflow/wakeups.hpp"
-#include "storage/sql/claims/settlement.hpp"
-#include "storage/sql/workflow/jobs.hpp"
-#include "storage/sql/workflow/promises.hpp"
-#include "storage/sql/workflow/waits.hpp"
+#include "core/storage/sql/claims/settlement.hpp"
+#include "features/workflow/sql/jobs.hpp"
+#include "features/workflow/sql/promises.hpp"
+#include "features/workflow/sql/waits.hpp"
 
 #include <fmt/format.h>
 

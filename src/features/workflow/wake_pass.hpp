@@ -5,8 +5,8 @@
 // Whatever it cannot do now, such as a job whose row is locked, it leaves as a new wake-up.
 #pragma once
 
-#include "engine/control/claim_guard.hpp"
-#include "engine/control/death_hooks.hpp"
+#include "core/engine/transition/claim_guard.hpp"
+#include "features/workflow/stored_hooks.hpp"
 #include "features/workflow/reader.hpp"
 
 namespace rowq::detail::workflow {

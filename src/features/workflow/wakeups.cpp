@@ -1,7 +1,7 @@
 #include "features/workflow/wakeups.hpp"
 
-#include "foundation/base/uuid.hpp"
-#include "storage/sql/workflow/wakeups.hpp"
+#include "core/foundation/base/uuid.hpp"
+#include "features/workflow/sql/wakeups.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>

@@ -6,10 +6,10 @@
 #include "features/workflow/step_functions.hpp"
 #include "features/workflow/waits.hpp"
 #include "features/workflow/wakeups.hpp"
-#include "storage/db/conflict_retry.hpp"
-#include "storage/db/user_session.hpp"
-#include "storage/query/server_clock.hpp"
-#include "storage/sql/workflow/promises.hpp"
+#include "core/storage/db/conflict_retry.hpp"
+#include "core/storage/db/user_session.hpp"
+#include "core/storage/query/server_clock.hpp"
+#include "features/workflow/sql/promises.hpp"
 
 #include <rowq/internal/text.hpp>
 

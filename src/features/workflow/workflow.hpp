@@ -1,8 +1,8 @@
 // How workflows plug into a broker and its publishers.
 #pragma once
 
-#include "engine/broker/broker_core.hpp"
-#include "engine/publish/inserts.hpp"
+#include "core/engine/broker/broker_core.hpp"
+#include "core/engine/publish/inserts.hpp"
 #include "features/workflow/store.hpp"
 
 namespace rowq::detail::workflow {

@@ -1,13 +1,13 @@
 #include "operations/admin/bulk_change.hpp"
 
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "operations/admin/error_groups.hpp"
 #include "operations/admin/history.hpp"
 #include "operations/admin/scan_walker.hpp"
 #include "operations/admin/source.hpp"
 #include "operations/admin/workflows.hpp"
-#include "storage/db/conflict_retry.hpp"
-#include "storage/sql/reports/explain.hpp"
+#include "core/storage/db/conflict_retry.hpp"
+#include "operations/sql/explain.hpp"
 
 #include <algorithm>
 #include <array>

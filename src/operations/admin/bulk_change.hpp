@@ -2,8 +2,8 @@
 // batches of at most 1,000, so that workers are never blocked for long.
 #pragma once
 
-#include "engine/control/transitions.hpp"
-#include "foundation/runtime/deadline.hpp"
+#include "core/engine/transition/transitions.hpp"
+#include "core/foundation/runtime/deadline.hpp"
 #include "operations/admin/job_tables.hpp"
 
 #include <functional>

@@ -1,13 +1,13 @@
 #include "operations/admin/erasure.hpp"
 
-#include "engine/history/incarnation.hpp"
+#include "core/model/lifecycle/incarnation.hpp"
 #include "operations/admin/history.hpp"
 #include "operations/admin/workflows.hpp"
-#include "storage/db/conflict_retry.hpp"
-#include "storage/sql/push/unique_keys.hpp"
-#include "storage/sql/workflow/promises.hpp"
-#include "storage/sql/workflow/waits.hpp"
-#include "storage/sql/workflow/workflow_queries.hpp"
+#include "core/storage/db/conflict_retry.hpp"
+#include "features/unique/sql/unique_keys.hpp"
+#include "features/workflow/sql/promises.hpp"
+#include "features/workflow/sql/waits.hpp"
+#include "features/workflow/sql/workflow_queries.hpp"
 
 #include <rowq/internal/text.hpp>
 

@@ -1,9 +1,9 @@
 #include "operations/admin/error_groups.hpp"
 
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "operations/admin/scan_walker.hpp"
-#include "storage/query/bind.hpp"
-#include "storage/sql/reports/job_queries.hpp"
+#include "core/storage/query/bind.hpp"
+#include "operations/sql/job_queries.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,8 +1,8 @@
 #include "operations/admin/history.hpp"
 
-#include "engine/control/transitions.hpp"
-#include "foundation/base/json_object.hpp"
-#include "foundation/base/value_conversions.hpp"
+#include "core/engine/transition/transitions.hpp"
+#include "core/foundation/base/json_object.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "operations/admin/job_tables.hpp"
 #include "operations/admin/workflows.hpp"
 

@@ -1,7 +1,7 @@
 // Reads the history of runs, and changes its settings.
 #pragma once
 
-#include "engine/history/recorder.hpp"
+#include "features/history/recorder.hpp"
 #include "operations/admin/source.hpp"
 
 namespace rowq::detail::admin {

@@ -1,14 +1,14 @@
 #include "operations/admin/init.hpp"
 
-#include "engine/control/installation.hpp"
-#include "engine/control/registration.hpp"
-#include "engine/control/registry.hpp"
-#include "engine/control/schema.hpp"
+#include "features/control/installation.hpp"
+#include "core/engine/preflight/registration.hpp"
+#include "features/control/registry.hpp"
+#include "features/control/schema.hpp"
 #include "operations/admin/doctor/doctor.hpp"
 #include "operations/admin/source.hpp"
 #include "operations/admin/table_upgrade.hpp"
-#include "storage/db/sqlite/url.hpp"
-#include "storage/sql/schema/recommended_indexes.hpp"
+#include "core/storage/db/sqlite/url.hpp"
+#include "core/storage/sql/schema/recommended_indexes.hpp"
 
 #include <rowq/broker.hpp>
 #include <rowq/error.hpp>

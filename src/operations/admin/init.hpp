@@ -1,8 +1,8 @@
 // The steps of `rowq init` and rowq::create_standard_table().
 #pragma once
 
-#include "storage/db/database.hpp"
-#include "storage/sql/schema/create_table.hpp"
+#include "core/storage/db/database.hpp"
+#include "operations/sql/create_table.hpp"
 
 #include <rowq/control.hpp>
 

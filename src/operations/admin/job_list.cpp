@@ -2,13 +2,13 @@
 // collects the keys of its jobs, and then reads the jobs by id.
 #include "operations/admin/job_list.hpp"
 
-#include "foundation/base/json_object.hpp"
-#include "foundation/base/value_conversions.hpp"
-#include "foundation/runtime/deadline.hpp"
+#include "core/foundation/base/json_object.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "core/foundation/runtime/deadline.hpp"
 #include "operations/admin/error_groups.hpp"
 #include "operations/admin/scan_walker.hpp"
-#include "storage/query/bind.hpp"
-#include "storage/sql/reports/job_queries.hpp"
+#include "core/storage/query/bind.hpp"
+#include "operations/sql/job_queries.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

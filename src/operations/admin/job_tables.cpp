@@ -1,7 +1,7 @@
 #include "operations/admin/job_tables.hpp"
 
-#include "foundation/base/value_conversions.hpp"
-#include "storage/query/bind.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/query/bind.hpp"
 
 #include <fmt/format.h>
 

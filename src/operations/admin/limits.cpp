@@ -1,9 +1,9 @@
 #include "operations/admin/limits.hpp"
 
-#include "engine/admission/limit_ledger.hpp"
-#include "engine/admission/limit_usage.hpp"
-#include "engine/control/limit_store.hpp"
-#include "engine/control/shared_state.hpp"
+#include "features/limits/limit_ledger.hpp"
+#include "features/limits/limit_usage.hpp"
+#include "features/limits/limit_store.hpp"
+#include "features/control/shared_state.hpp"
 #include "operations/admin/job_tables.hpp"
 
 #include <rowq/internal/text.hpp>

@@ -1,10 +1,10 @@
 // Implements Broker::run_job(): an ordinary subscription whose claims see only one job. A lease or a
 // pause is nothing that a statement could block on, so waiting means claiming again.
-#include "engine/broker/broker_core.hpp"
-#include "engine/broker/signal_guard.hpp"
-#include "engine/claim/schema_tracker.hpp"
+#include "core/engine/broker/broker_core.hpp"
+#include "core/engine/broker/signal_guard.hpp"
+#include "core/engine/claim/schema_tracker.hpp"
 #include "operations/admin/explain/explain.hpp"
-#include "storage/sql/states/cancel.hpp"
+#include "features/control/sql/cancel.hpp"
 
 #include <fmt/format.h>
 

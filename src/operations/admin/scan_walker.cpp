@@ -2,10 +2,10 @@
 // three: a = .. AND b = .. AND c > .., then a = .. AND b > .., then a > ...
 #include "operations/admin/scan_walker.hpp"
 
-#include "foundation/base/uuid.hpp"
-#include "foundation/base/value_conversions.hpp"
-#include "storage/query/bind.hpp"
-#include "storage/sql/reports/job_queries.hpp"
+#include "core/foundation/base/uuid.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/query/bind.hpp"
+#include "operations/sql/job_queries.hpp"
 
 #include <fmt/format.h>
 

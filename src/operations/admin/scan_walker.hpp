@@ -2,7 +2,7 @@
 #pragma once
 
 #include "operations/admin/job_tables.hpp"
-#include "storage/sql/reports/job_scans.hpp"
+#include "operations/sql/job_scans.hpp"
 
 #include <rowq/value.hpp>
 

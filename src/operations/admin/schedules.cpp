@@ -1,9 +1,9 @@
 #include "operations/admin/schedules.hpp"
 
-#include "engine/control/shared_state.hpp"
-#include "engine/cron/definition.hpp"
-#include "engine/cron/schedule_changes.hpp"
-#include "foundation/base/value_conversions.hpp"
+#include "features/control/shared_state.hpp"
+#include "features/cron/definition.hpp"
+#include "features/cron/schedule_changes.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "operations/admin/job_tables.hpp"
 
 #include <rowq/internal/text.hpp>

@@ -1,11 +1,11 @@
 #include "operations/admin/source.hpp"
 
-#include "engine/claim/open_queue.hpp"
-#include "engine/control/registry.hpp"
-#include "engine/notify/notifier.hpp"
-#include "engine/preflight/config_checks.hpp"
-#include "foundation/base/value_conversions.hpp"
-#include "storage/query/bind.hpp"
+#include "core/engine/claim/open_queue.hpp"
+#include "features/control/registry.hpp"
+#include "core/engine/notify/notifier.hpp"
+#include "core/engine/preflight/config_checks.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/query/bind.hpp"
 
 #include <rowq/broker.hpp>
 

@@ -1,11 +1,11 @@
 // The table that an Admin operates on.
 #pragma once
 
-#include "engine/publish/inserts.hpp"
-#include "storage/db/database.hpp"
-#include "storage/db/fork.hpp"
-#include "storage/sql/schema/catalog.hpp"
-#include "storage/sql/table_sql.hpp"
+#include "core/engine/publish/inserts.hpp"
+#include "core/storage/db/database.hpp"
+#include "core/storage/db/fork.hpp"
+#include "core/storage/sql/schema/catalog.hpp"
+#include "core/storage/sql/table_sql.hpp"
 
 #include <rowq/admin.hpp>
 

@@ -1,7 +1,7 @@
 #include "operations/admin/table_upgrade.hpp"
 
-#include "engine/preflight/topology.hpp"
-#include "storage/db/pool.hpp"
+#include "core/engine/preflight/topology.hpp"
+#include "core/storage/db/pool.hpp"
 
 #include <array>
 #include <utility>

@@ -2,8 +2,8 @@
 // its lock while it reads every row. This adds what a standard table lacks while the table is in use.
 #pragma once
 
-#include "engine/control/schema.hpp"
-#include "storage/sql/schema/create_table.hpp"
+#include "features/control/schema.hpp"
+#include "operations/sql/create_table.hpp"
 
 namespace rowq::detail::admin {
 

@@ -1,11 +1,11 @@
 #include "operations/admin/workflows.hpp"
 
 #include "features/workflow/effects.hpp"
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/job_list.hpp"
-#include "storage/sql/workflow/job_groups.hpp"
-#include "storage/sql/workflow/workflow_queries.hpp"
+#include "features/workflow/sql/job_groups.hpp"
+#include "features/workflow/sql/workflow_queries.hpp"
 
 #include <algorithm>
 #include <array>

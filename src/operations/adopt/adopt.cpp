@@ -1,10 +1,10 @@
 // Implements rowq::propose_table(): infers the roles, and reviews the result as a worker would.
-#include "engine/control/registry.hpp"
-#include "engine/preflight/config_checks.hpp"
-#include "engine/preflight/role_checks.hpp"
+#include "features/control/registry.hpp"
+#include "core/engine/preflight/config_checks.hpp"
+#include "core/engine/preflight/role_checks.hpp"
 #include "operations/adopt/infer_roles.hpp"
-#include "storage/sql/schema/column_types.hpp"
-#include "storage/sql/schema/recommended_indexes.hpp"
+#include "core/storage/sql/schema/column_types.hpp"
+#include "core/storage/sql/schema/recommended_indexes.hpp"
 
 #include <rowq/config.hpp>
 #include <rowq/internal/adopt.hpp>

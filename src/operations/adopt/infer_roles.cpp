@@ -1,10 +1,10 @@
 #include "operations/adopt/infer_roles.hpp"
 
-#include "engine/claim/open_queue.hpp"
+#include "core/engine/claim/open_queue.hpp"
 #include "operations/adopt/infer_status.hpp"
-#include "storage/sql/push/unique_keys.hpp"
-#include "storage/sql/schema/column_types.hpp"
-#include "storage/sql/schema/table_survey.hpp"
+#include "features/unique/sql/unique_keys.hpp"
+#include "core/storage/sql/schema/column_types.hpp"
+#include "operations/sql/table_survey.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,7 +1,7 @@
 #include "operations/adopt/infer_status.hpp"
 
-#include "foundation/base/value_conversions.hpp"
-#include "storage/sql/text.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/sql/text.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,10 +1,10 @@
 // Implements rowq::preview_table() with the conditions and settlements that workers use.
-#include "engine/claim/open_queue.hpp"
-#include "engine/preflight/role_checks.hpp"
-#include "foundation/base/value_conversions.hpp"
+#include "core/engine/claim/open_queue.hpp"
+#include "core/engine/preflight/role_checks.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "operations/adopt/table_survey.hpp"
-#include "storage/sql/claims/settlement.hpp"
-#include "storage/sql/schema/table_survey.hpp"
+#include "core/storage/sql/claims/settlement.hpp"
+#include "operations/sql/table_survey.hpp"
 
 #include <rowq/broker.hpp>
 #include <rowq/internal/adopt.hpp>

@@ -1,10 +1,10 @@
 #include "operations/adopt/table_survey.hpp"
 
-#include "engine/preflight/role_checks.hpp"
-#include "foundation/base/value_conversions.hpp"
-#include "storage/query/bind.hpp"
-#include "storage/sql/schema/column_types.hpp"
-#include "storage/sql/schema/table_survey.hpp"
+#include "core/engine/preflight/role_checks.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/query/bind.hpp"
+#include "core/storage/sql/schema/column_types.hpp"
+#include "operations/sql/table_survey.hpp"
 
 #include <rowq/clock.hpp>
 #include <rowq/table.hpp>

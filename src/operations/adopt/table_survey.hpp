@@ -1,8 +1,8 @@
 // Collects the evidence about a table that has no description yet. Draws no conclusions about roles.
 #pragma once
 
-#include "storage/db/database.hpp"
-#include "storage/sql/schema/catalog.hpp"
+#include "core/storage/db/database.hpp"
+#include "core/storage/sql/schema/catalog.hpp"
 
 #include <set>
 #include <string>

@@ -1,5 +1,5 @@
 // Applies a configuration, and parses the values that it shares with the command line.
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "operations/config/options.hpp"
 
 #include <rowq/config.hpp>

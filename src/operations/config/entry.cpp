@@ -1,6 +1,6 @@
 #include "operations/config/entry.hpp"
 
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 
 #include <algorithm>
 #include <numeric>

@@ -2,7 +2,7 @@
 // docs/reference/options.md follow from it. docs/recipes.md says how to add one.
 #include "operations/config/options.hpp"
 
-#include "foundation/base/never_destroyed.hpp"
+#include "core/foundation/base/never_destroyed.hpp"
 #include "operations/config/option_types.hpp"
 #include "operations/config/password_command.hpp"
 

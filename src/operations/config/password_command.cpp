@@ -1,9 +1,9 @@
 #include "operations/config/password_command.hpp"
 
-#include "foundation/platform/files.hpp"
-#include "foundation/platform/processes.hpp"
-#include "foundation/platform/system.hpp"
-#include "foundation/runtime/deadline.hpp"
+#include "core/foundation/platform/files.hpp"
+#include "core/foundation/platform/processes.hpp"
+#include "core/foundation/platform/system.hpp"
+#include "core/foundation/runtime/deadline.hpp"
 
 #include <rowq/log.hpp>
 

@@ -1,6 +1,6 @@
 // Assembles a scrape from the event counters, the broker's health and the backlog of tables.
-#include "foundation/platform/threads.hpp"
-#include "foundation/runtime/deadline.hpp"
+#include "core/foundation/platform/threads.hpp"
+#include "core/foundation/runtime/deadline.hpp"
 #include "operations/metrics/backlog_series.hpp"
 #include "operations/metrics/event_metrics.hpp"
 #include "operations/metrics/families.hpp"

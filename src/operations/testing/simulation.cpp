@@ -1,7 +1,7 @@
 #include "operations/testing/simulation.hpp"
 
-#include "engine/claim/schema_tracker.hpp"
-#include "storage/sql/claims/poll_queries.hpp"
+#include "core/engine/claim/schema_tracker.hpp"
+#include "core/storage/sql/claims/poll_queries.hpp"
 
 #include <fmt/format.h>
 

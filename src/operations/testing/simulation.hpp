@@ -4,8 +4,8 @@
 // skips from one due time to the next. Polls, heartbeats and retention are overdue at each such stop, and run once.
 #pragma once
 
-#include "engine/broker/broker_core.hpp"
-#include "foundation/runtime/timeline.hpp"
+#include "core/engine/broker/broker_core.hpp"
+#include "core/foundation/runtime/timeline.hpp"
 
 namespace rowq::detail::testing {
 

@@ -1,6 +1,6 @@
 // A broker for tests that records handler calls, can advance its clock, and can wait until idle.
-#include "foundation/platform/threads.hpp"
-#include "foundation/runtime/deadline.hpp"
+#include "core/foundation/platform/threads.hpp"
+#include "core/foundation/runtime/deadline.hpp"
 #include "operations/testing/simulation.hpp"
 
 #include <rowq/admin.hpp>

@@ -1,9 +1,9 @@
 // A temporary, isolated database for one test.
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "operations/testing/simulation.hpp"
-#include "storage/db/database.hpp"
-#include "storage/db/url.hpp"
-#include "storage/sql/dialect.hpp"
+#include "core/storage/db/database.hpp"
+#include "core/storage/db/url.hpp"
+#include "core/storage/sql/dialect.hpp"
 
 #include <rowq/testing.hpp>
 

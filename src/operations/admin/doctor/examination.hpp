@@ -1,13 +1,13 @@
 // The state of one run of Admin::doctor(): what the checks have in common, and the report.
 #pragma once
 
-#include "engine/claim/open_queue.hpp"
-#include "engine/preflight/startup_checks.hpp"
-#include "foundation/runtime/deadline.hpp"
+#include "core/engine/claim/open_queue.hpp"
+#include "core/engine/preflight/startup_checks.hpp"
+#include "core/foundation/runtime/deadline.hpp"
 #include "operations/admin/job_tables.hpp"
 #include "operations/admin/source.hpp"
-#include "storage/db/database.hpp"
-#include "storage/sql/reports/doctor.hpp"
+#include "core/storage/db/database.hpp"
+#include "operations/sql/doctor.hpp"
 
 #include <rowq/diagnosis.hpp>
 

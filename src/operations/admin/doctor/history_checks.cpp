@@ -1,8 +1,8 @@
 // Chooses the records that RunRules judges. On a busy table, the newest records cover only seconds, and
 // miss the rare kinds and the jobs that crash once per lease. So the newest records of each bad outcome
 // name further subjects, and each subject's own records are then read through an index.
-#include "engine/control/registration.hpp"
-#include "foundation/runtime/deadline.hpp"
+#include "core/engine/preflight/registration.hpp"
+#include "core/foundation/runtime/deadline.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/error_groups.hpp"
 #include "operations/admin/explain/explain.hpp"

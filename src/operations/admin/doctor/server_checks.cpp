@@ -1,6 +1,6 @@
 // Checks the server and the way to it.
-#include "engine/preflight/topology.hpp"
-#include "foundation/base/value_conversions.hpp"
+#include "core/engine/preflight/topology.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "operations/admin/doctor/examination.hpp"
 
 #include <rowq/clock.hpp>

@@ -1,8 +1,8 @@
 // Checks whether workers can start on the table, and whether their claims are efficient.
-#include "engine/preflight/topology.hpp"
+#include "core/engine/preflight/topology.hpp"
 #include "operations/admin/doctor/examination.hpp"
-#include "storage/query/bind.hpp"
-#include "storage/sql/schema/recommended_indexes.hpp"
+#include "core/storage/query/bind.hpp"
+#include "core/storage/sql/schema/recommended_indexes.hpp"
 
 #include <fmt/format.h>
 

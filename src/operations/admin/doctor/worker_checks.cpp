@@ -1,13 +1,13 @@
 // Checks the control tables, and what they say about queues and workers.
-#include "engine/control/installation.hpp"
-#include "engine/control/registration.hpp"
-#include "engine/control/registry.hpp"
-#include "engine/cron/schedule_store.hpp"
+#include "features/control/installation.hpp"
+#include "core/engine/preflight/registration.hpp"
+#include "features/control/registry.hpp"
+#include "features/cron/schedule_store.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/explain/explain.hpp"
 #include "operations/admin/explain/run_rules.hpp"
-#include "storage/query/bind.hpp"
-#include "storage/sql/claims/fifo.hpp"
+#include "core/storage/query/bind.hpp"
+#include "core/storage/sql/claims/fifo.hpp"
 
 #include <rowq/internal/text.hpp>
 

@@ -1,5 +1,5 @@
 // What holds the job back in its queue: an operator, a limit or the order.
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "operations/admin/explain/situation.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 // What the job itself waits for: a time, a unique key, other jobs or an event.
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "operations/admin/explain/situation.hpp"
 
 #include <rowq/internal/text.hpp>

@@ -1,7 +1,7 @@
 // Workers that are missing, busy or failing, according to their heartbeats.
-#include "foundation/base/value_conversions.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 #include "operations/admin/explain/situation.hpp"
-#include "storage/sql/text.hpp"
+#include "core/storage/sql/text.hpp"
 
 #include <rowq/internal/similar_name.hpp>
 #include <rowq/internal/text.hpp>

@@ -1,0 +1,622 @@
+// Starts and stops the subscriptions of a broker.
+#include "core/engine/broker/broker_core.hpp"
+
+#include "core/engine/broker/repeated_errors.hpp"
+#include "core/engine/broker/signal_guard.hpp"
+#include "core/engine/claim/cancellation.hpp"
+#include "core/engine/claim/open_queue.hpp"
+#include "core/engine/claim/schema_tracker.hpp"
+#include "core/engine/claim/session_claim.hpp"
+#include "core/engine/consume/inbox.hpp"
+#include "features/control/installation.hpp"
+#include "core/foundation/platform/threads.hpp"
+#include "core/storage/query/server_clock.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <future>
+
+namespace rowq::detail {
+
+namespace {
+
+// At startup: how many subscriptions make their first claim concurrently, and how long a slow claim
+// may delay the start of the next subscription.
+constexpr std::size_t max_concurrent_starts = 32;
+constexpr std::chrono::milliseconds first_claim_timeout{10};
+
+// Time allowed after the grace period to release running jobs. Database calls are then aborted.
+constexpr std::chrono::milliseconds release_timeout{3'000};
+
+// Caps the grace period, so that computing the shutdown deadline cannot overflow.
+constexpr std::chrono::milliseconds max_grace = std::chrono::hours(24 * 365);
+
+constexpr std::chrono::seconds full_server_warning_interval{30};
+
+// Makes the options agree with max_in_flight. Batch handlers prefetch nothing, so for them it is
+// enough to divide it among the workers.
+void apply_max_in_flight(const consume::SubscriptionConfig& config) {
+    auto& options = *config.options;
+    if (options.inbox && !options.max_in_flight)
+        options.max_in_flight = config.table.strategy() == ClaimStrategy::lease ? 1'000 : 10;
+    const std::size_t limit = options.max_in_flight.value_or(0);
+    if (limit == 0 || options.workers == 0) return;
+    if (options.inbox && options.workers == consume::Inbox::unknown_workers) return;
+    options.workers = std::min(options.workers, limit);
+    if (!config.handler.call_batch) return;
+    options.batch = std::min(options.batch.value_or(default_batch_size), limit / options.workers);
+}
+
+// How many connections the running jobs of a subscription can hold on a server.
+std::size_t held_connections(const consume::SubscriptionConfig& config) noexcept {
+    constexpr std::size_t max_advisory_batch = 10; // each job of such a batch has a connection
+    const ClaimStrategy strategy = config.table.strategy();
+    if (strategy == ClaimStrategy::lease && !config.handler.writes) return 0;
+    if (strategy == ClaimStrategy::advisory && config.handler.call_batch)
+        return config.max_running() *
+               std::min(config.options->batch.value_or(max_advisory_batch), max_advisory_batch);
+    return config.reads_one_fifo_group() ? 1 : config.max_running();
+}
+
+// Marks calls to the user's observer as callbacks, so that a stop() from one does not block.
+class ScopedObserver final : public Observer {
+public:
+    explicit ScopedObserver(std::shared_ptr<Observer> observer) : observer_(std::move(observer)) {}
+
+    void on(const Event& event) noexcept override {
+        const claim::CallbackScope callback;
+        observer_->on(event);
+    }
+
+private:
+    std::shared_ptr<Observer> observer_;
+};
+
+BrokerConfig checked(BrokerConfig options, const runtime::Timeline& timeline) {
+    using namespace std::chrono_literals;
+    if (options.pool_size == 1)
+        throw Error(
+            ErrorCode::invalid_config,
+            "pool_size cannot be 1, because claims and settlements each need a connection: "
+            "use at least 2, or 0 (the default) to size the pool automatically");
+    if (options.connect_timeout < 1ms || options.statement_timeout < 1ms)
+        throw Error(
+            ErrorCode::invalid_config,
+            "connect_timeout and statement_timeout must be at least 1 ms");
+    if (options.grace < 0ms)
+        throw Error(ErrorCode::invalid_config, "a grace period cannot be negative");
+    if (std::ranges::count(options.middleware, nullptr) > 0)
+        throw Error(ErrorCode::invalid_config, "middleware cannot be null");
+    options.observer = std::make_shared<broker::RepeatedErrors>(
+        options.observer ? std::make_shared<ScopedObserver>(options.observer) : log_observer(),
+        timeline);
+    options.clock =
+        timeline.apply_to(options.clock ? options.clock : std::make_shared<const Clock>());
+    return options;
+}
+
+db::Options database_options(const BrokerConfig& options) {
+    db::Options result;
+    result.pool_size = options.pool_size;
+    result.connect_timeout = options.connect_timeout;
+    result.statement_timeout = options.statement_timeout;
+    result.hooks = {options.on_connect, options.password};
+    return result;
+}
+
+} // namespace
+
+BrokerCore::BrokerCore(std::string_view url, const BrokerConfig& options)
+    : runtime_(runtime::Timeline::of(url)),
+      options_(checked(options, runtime_.timeline())),
+      database_(db::open_database(url, database_options(options_))),
+      notifier_(std::make_shared<notify::Notifier>(runtime_, *database_)),
+      stopper_(
+          runtime_,
+          [this](auto) {
+              stop_and_wait();
+              return runtime::never;
+          }),
+      pool_upkeep_(runtime_, [this](auto now) {
+          const auto upkeep =
+              database_->pool()->close_idle(runtime_.timeline().deadline(now).time());
+          if (upkeep.refusal) warn_about_full_server(*upkeep.refusal);
+          return runtime_.timeline().from_real(upkeep.next);
+      }) {
+    if (auto* pool = database_->pool()) pool->on_connecting([this] { pool_upkeep_.start(); });
+    if (options_.uses_database_clock) options_.clock = query::server_clock(database_, runtime_);
+}
+
+BrokerCore::~BrokerCore() {
+    stop_and_wait();
+    health_source_->detach();
+    stopper_.stop();
+    // These call into the consumers, so they must stop before the consumers are destroyed.
+    timeouts_.clear();
+    declarations_.runners().clear();
+    for (auto& [table, declarer] : declarations_.declarers()) declarer.stop();
+    for (auto& agent : agents_) agent.stop();
+    key_upkeep_.clear();
+    retention_.reset();
+    if (monitor_) monitor_->stop();
+    // Consumers wake each other, so join all of them before destroying any.
+    for (const auto& consumer : consumers_) consumer->join();
+    consumers_.clear();
+    settler_.reset();
+    monitor_.reset();
+    notifier_->finish();
+    database_->close();
+}
+
+void BrokerCore::add(consume::SubscriptionConfig config) {
+    const std::lock_guard lock(mutex_);
+    const auto& table = config.table.name();
+    const auto reject = [&](std::string_view text, ErrorCode code = ErrorCode::invalid_config) {
+        throw Error(code, text).at(table, config.name());
+    };
+    if (state_ != State::starting)
+        reject("the broker has started or stopped: subscribe before start()", ErrorCode::closed);
+    if (config.table.has(Role::queue) && config.queue.empty() && !config.table.all_fifo_groups())
+        reject(
+            "the table has a queue column: declare a JobType for the handler's parameter, or specify which queue to read");
+    if (!config.table.has(Role::queue) && !config.queue.empty())
+        reject("the table has no queue column: subscribe without a queue name");
+    if (!config.row_mode && !config.table.row_json() && !config.table.has(Role::payload))
+        reject("the handler takes a payload, but the table's description has no payload column");
+    if (queues_.contains({table, config.queue}))
+        reject(
+            "this broker already subscribes to the queue: raise workers() instead, or pass the handlers of several kinds together, as rowq::Kinds{first, second}",
+            ErrorCode::already_subscribed);
+    if (!monitor_) monitor_ = std::make_unique<claim::DisconnectMonitor>();
+    if (!settler_) settler_ = std::make_unique<claim::Settler>(*database_);
+    polls_.try_emplace(table, std::make_shared<control::TablePoll>(*database_));
+    const auto& added = subscriptions_.emplace_back(std::move(config));
+    queues_.emplace(added.table.name(), added.queue);
+}
+
+std::deque<consume::SubscriptionConfig> BrokerCore::subscriptions() {
+    const std::lock_guard lock(mutex_);
+    if (state_ != State::starting)
+        throw Error(ErrorCode::closed, "the broker has started or stopped: make a new one");
+    return subscriptions_;
+}
+
+std::shared_ptr<consume::WorkerLimit> BrokerCore::worker_limit_of(
+    const SubscriptionOptions& options) {
+    const std::lock_guard lock(mutex_);
+    for (const auto& config : subscriptions_) {
+        if (config.options.get() == &options) return config.worker_limit;
+    }
+    throw Error(ErrorCode::invalid_config, "the subscription belongs to another broker");
+}
+
+void BrokerCore::keep_only(consume::SubscriptionConfig config, std::shared_ptr<Observer> observer) {
+    const std::lock_guard lock(mutex_);
+    close_inboxes();
+    queues_.clear();
+    subscriptions_ = {std::move(config)};
+    options_.observer = std::move(observer);
+}
+
+void BrokerCore::declare(const TableSpec& table, const broker::Declaration& declaration) {
+    const std::lock_guard lock(mutex_);
+    if (state_ != State::starting)
+        throw Error(
+            ErrorCode::closed,
+            "the broker has started or stopped: use Admin::add_schedule() or Admin::set_limit()");
+    polls_.try_emplace(table.name(), std::make_shared<control::TablePoll>(*database_));
+    declarations_.declare(table, declaration);
+}
+
+// Runs the startup checks of a subscription, throws their errors and reports their warnings.
+std::unique_ptr<consume::Consumer> BrokerCore::open(
+    consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
+    consume::SharedPools& pools) try {
+    config.policies = {config.table, *config.options, config.handler, options_.middleware};
+    config.death_hooks = component_->death_hooks_of(config);
+    if (!config.death_hooks.empty()) declarations_.declare(config.table, config.death_hooks);
+    config.attach = component_->attach_to(config);
+    config.effects = component_->effects_for(config.table);
+    config.recall_attempts = component_->recall_for(config);
+    TableSpec claimed = config.table;
+    claimed.set_attempt_limits(config.policies.attempt_limits());
+    claimed.claim_kinds(config.policies.claimed_kinds());
+    if (config.only_job) claimed.claim_only(*config.only_job);
+    auto opened = claim::open_queue(
+        *database_, *options_.clock, sql::dialect_for(database_->kind()),
+        {.table = std::move(claimed),
+         .queue = config.queue,
+         .writes = config.handler.writes,
+         .batches = bool(config.handler.call_batch),
+         .routes_kinds = !config.handler.kinds.empty() || config.handler.type != nullptr,
+         .options = *config.options,
+         .lease = config.options->lease.value_or(
+             config.table.declared_lease().value_or(options_.lease))});
+    const auto catalog = opened.queue.schema->catalog();
+    config.table.match_columns(catalog);
+    auto& recorder = recorders_[config.table.name()];
+    if (!recorder)
+        recorder = std::make_shared<history::Recorder>(
+            *database_, query::estimated_clock(*database_), config.table, catalog);
+    recorder->confirm_time();
+    config.recorder = recorder;
+    component_->record_in(config.table, recorder);
+    TableSpec declared = config.table;
+    declared.set_lease(opened.queue.lease);
+    const auto findings = registrations.check(declared);
+    preflight::throw_errors(findings);
+    opened.warnings.insert(opened.warnings.end(), findings.begin(), findings.end());
+    opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;
+    auto consumer = std::make_unique<consume::Consumer>(
+        config, std::move(opened.queue),
+        consume::BrokerContext{
+            *options_.observer, *monitor_, *settler_, holder_locks_, runtime_, threads_,
+            idle_workers_, [this] { stop_if_drained(); },
+            [this](std::string_view table, std::string_view queue) { wake(table, queue); },
+            [this](consume::Consumer& full) {
+                if (started_) router_->notified().withdraw(full);
+            },
+            [this](const auto& poll) { router_->poller().claim_returned(poll); },
+            platform::signal_mask()},
+        pools.get_or_create(config.options->worker_pool));
+    auto place = "in " + database_->name();
+    if (const auto workers = config.options->workers; !config.options->inbox)
+        place += fmt::format(" with {} worker{}", workers, workers == 1 ? "" : "s");
+    consumer->reporter().report({.type = Event::Type::opened, .text = place});
+    for (const auto& warning : opened.warnings) consumer->reporter().warn(warning.text());
+    return consumer;
+} catch (const Error& error) {
+    throw error.at(config.table.name(), config.name());
+}
+
+broker::Consumers BrokerCore::open_all(consume::SharedPools& pools) {
+    if (state_ != State::starting)
+        throw Error(
+            ErrorCode::closed, state_ == State::running ? "the broker is already running"
+                                                        : "the broker has stopped: make a new one");
+    for (auto& config : subscriptions_) {
+        if (config.options->order) config.table.set_ordering(*config.options->order);
+        apply_max_in_flight(config);
+    }
+    connections_ = 0;
+    for (const auto& config : subscriptions_) {
+        add_held_connections(held_connections(config));
+        if (auto* pool = database_->pool();
+            pool != nullptr && config.table.strategy() == ClaimStrategy::lease)
+            pool->expect_renewals();
+    }
+    broker::Consumers opened;
+    control::RegistrationCheck registrations(*database_);
+    for (auto& config : subscriptions_) {
+        config.table = control::with_registered_key(*database_, config.table);
+        opened.push_back(open(config, registrations, pools));
+        declarations_.check_limits_of(*opened.back());
+    }
+    for (const auto& [table, poll] : polls_) {
+        control::Schema schema(*database_, table);
+        if (options_.use_control_tables) static_cast<void>(control::compatible_version(schema));
+    }
+    return opened;
+}
+
+void BrokerCore::check() {
+    const std::lock_guard lock(mutex_);
+    consume::SharedPools pools;
+    static_cast<void>(open_all(pools));
+    declarations_.check(*database_, push_effects_of(*this));
+}
+
+void BrokerCore::start() {
+    const std::lock_guard lock(mutex_);
+    consume::SharedPools pools;
+    auto opened = open_all(pools);
+    if (options_.use_control_tables) component_->withdraw_old_death_hooks();
+    open_services(opened);
+    freeze_options();
+    consumers_ = std::move(opened);
+    router_.emplace(runtime_, *database_, *options_.observer, consumers_, *notifier_);
+    started_ = true;
+    try {
+        stopper_.start(runtime::never); // starts the runtime's thread, so no later start can fail
+        for (auto& service : timeouts_) service.start();
+        router_->listen();
+        pools.start();
+        for (std::size_t i = 0; i < consumers_.size(); ++i) {
+            if (i >= max_concurrent_starts)
+                consumers_[i - max_concurrent_starts]->wait_for_first_claim(first_claim_timeout);
+            consumers_[i]->start();
+        }
+        router_->start_polling(polls_);
+    } catch (...) {
+        state_ = State::stopped;
+        router_->stop();
+        for (const auto& consumer : consumers_) consumer->stop_scheduling();
+        options_.observer->on({.type = Event::Type::stopping});
+        for (const auto& consumer : consumers_) consumer->interrupt_handlers();
+        throw;
+    }
+    state_ = State::running;
+    for (auto& agent : agents_) agent.start();
+    for (auto& [table, declarer] : declarations_.declarers())
+        declarer.start(std::ranges::count(agents_, table, &broker::TableAgent::table_name) == 0);
+    for (auto& runner : declarations_.runners()) runner.service().start();
+    for (auto& upkeep : key_upkeep_) upkeep.service().start();
+    for (auto* service : component_->services()) service->start();
+    if (retention_->has_work()) retention_->service().start();
+    if (must_stop_) stop_in_background();
+}
+
+void BrokerCore::freeze_options() noexcept {
+    for (const auto& config : subscriptions_) config.options->is_final = true;
+}
+
+// Either this call sees that the broker is running, or start() sees the request.
+void BrokerCore::request_stop() noexcept {
+    must_stop_ = true;
+    if (state_ == State::running)
+        stop_in_background();
+    else
+        stop_requested_.set();
+}
+
+void BrokerCore::add_held_connections(std::size_t count) {
+    if (options_.pool_size == 0) database_->reserve(connections_ += count);
+}
+
+void BrokerCore::warn_about_full_server(const Error& refusal) {
+    const auto now = runtime_.timeline().now();
+    if (now < next_full_server_warning_.load()) return;
+    next_full_server_warning_ = now + full_server_warning_interval;
+    const auto text = fmt::format(
+        "waiting for a free connection: {}; raise that limit, set pool_size, or use fewer processes or a pooler",
+        refusal.text());
+    options_.observer->on({.type = Event::Type::warning, .text = text});
+}
+
+// Returns false if a stop was requested first.
+bool BrokerCore::start_when_server_has_room() {
+    for (;;) try {
+            start();
+            return true;
+        } catch (const Error& error) {
+            if (error.cause() != ErrorCause::too_many_connections || state_ != State::starting)
+                throw;
+            warn_about_full_server(error);
+            const auto retry_at = runtime::Deadline::after(std::chrono::seconds(1)).time();
+            if (stop_requested_.wait(stop_requested_.descriptor(), retry_at) ||
+                state_ != State::starting)
+                return false;
+        }
+}
+
+bool BrokerCore::has_control_tables(std::string_view table) const {
+    const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
+    return agent != agents_.end() && agent->has_control_tables();
+}
+
+bool BrokerCore::lacks_control_tables(std::string_view table) const {
+    const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
+    return agent != agents_.end() && !agent->has_control_tables();
+}
+
+void BrokerCore::open_services(const broker::Consumers& consumers) try {
+    retention_.emplace(runtime_, consumers, polls_);
+    key_upkeep_.clear();
+    std::map<std::string, std::vector<const consume::Consumer*>> with_keys;
+    for (const auto& consumer : consumers) {
+        const auto& table = consumer->config().table;
+        if (table.has(Role::unique_key)) with_keys[table.name()].push_back(consumer.get());
+    }
+    for (const auto& [name, subscribers] : with_keys)
+        key_upkeep_.emplace_back(runtime_, poll_of(name), subscribers);
+    declarations_.open(
+        runtime_, *database_, push_effects_of(*this), *notifier_, options_, subscriptions_, polls_,
+        [this](std::string_view table) { return !lacks_control_tables(table); });
+    std::map<std::string_view, std::vector<consume::Consumer*>> by_table;
+    for (const auto& consumer : consumers) {
+        if (options_.use_control_tables)
+            by_table[consumer->config().table.name()].push_back(consumer.get());
+        if (!consumer->config().policies.shortest_timeout()) continue;
+        timeouts_.emplace_back(runtime_, [&supervisor = consumer->supervisor()](auto now) {
+            return supervisor.check_timeouts(now);
+        });
+    }
+    for (auto& [name, subscribers] : by_table) try {
+            const auto declarer = declarations_.declarers().find(name);
+            auto identity = declarer != declarations_.declarers().end()
+                                ? declarer->second.identity()
+                                : broker::new_identity(runtime_.timeline());
+            agents_.emplace_back(
+                runtime_, poll_of(std::string(name)), std::move(identity), std::move(subscribers));
+        } catch (const Error& error) {
+            throw error.at(name, "");
+        }
+} catch (...) {
+    agents_.clear();
+    declarations_.withdraw();
+    timeouts_.clear();
+    key_upkeep_.clear();
+    throw;
+}
+
+// If the services do not end soon, aborts all calls to the database, so call it after everything
+// else that uses the database has stopped.
+void BrokerCore::stop_services() {
+    const auto deadline = runtime::Deadline::after(std::chrono::seconds(1));
+    std::vector<std::future<void>> signed_off;
+    for (auto& agent : agents_) signed_off.push_back(agent.sign_off());
+    for (auto& [table, declarer] : declarations_.declarers())
+        signed_off.push_back(declarer.sign_off());
+    for (auto* service : component_->services()) service->request_stop();
+    bool ended = retention_->service().wait(deadline);
+    for (auto& upkeep : key_upkeep_) ended = ended && upkeep.service().wait(deadline);
+    for (const auto* service : component_->services()) ended = ended && service->wait(deadline);
+    for (const auto& one : signed_off) ended = ended && deadline.wait(one);
+    if (!ended) database_->set_shutdown_deadline(deadline.time());
+    database_->close();
+    for (auto& agent : agents_) agent.stop();
+    for (auto& [table, declarer] : declarations_.declarers()) declarer.stop();
+    retention_->service().stop();
+    for (auto& upkeep : key_upkeep_) upkeep.service().stop();
+    for (auto* service : component_->services()) service->stop();
+    for (auto& runner : declarations_.runners()) runner.service().stop();
+}
+
+void BrokerCore::run() {
+    const broker::SignalGuard guard(stop_requested_);
+    if (start_when_server_has_room()) stop_requested_.wait();
+    stop();
+}
+
+void BrokerCore::wait_until_stopped() {
+    stop_requested_.wait();
+    stop();
+}
+
+void BrokerCore::stop() {
+    if (!claim::CallbackScope::active()) return stop_and_wait();
+    stop_in_background();
+}
+
+bool BrokerCore::is_called_by_handler() const {
+    return started_ && std::ranges::any_of(consumers_, &consume::Consumer::is_worker_thread);
+}
+
+void BrokerCore::stop_and_wait() {
+    if (is_called_by_handler())
+        throw Error(
+            ErrorCode::invalid_config,
+            "a handler cannot call stop(), which waits for handlers: call request_stop(), or "
+            "stop() from another thread");
+    const std::lock_guard stopping(stop_mutex_);
+    {
+        const std::lock_guard lock(mutex_);
+        const bool running = state_ == State::running;
+        state_ = running ? State::stopping : State::stopped;
+        if (!running && !started_) freeze_options();
+        if (!running) return close_inboxes();
+    }
+    stop_requested_.set();
+    for (auto& agent : agents_) agent.announce_shutdown();
+    for (auto& [table, declarer] : declarations_.declarers()) declarer.announce_shutdown();
+    retention_->service().request_stop();
+    for (auto& upkeep : key_upkeep_) upkeep.service().request_stop();
+    for (auto& runner : declarations_.runners()) runner.service().request_stop();
+    for (const auto& consumer : consumers_) consumer->stop_scheduling();
+    options_.observer->on({.type = Event::Type::stopping});
+    const auto deadline = runtime::Deadline::after(std::min(options_.grace, max_grace));
+    database_->set_shutdown_deadline(deadline.time() + release_timeout);
+    for (const auto& consumer : consumers_) consumer->interrupt_handlers();
+    for (const auto& consumer : consumers_) consumer->release_unstarted();
+    std::size_t released = 0;
+    for (const auto& consumer : consumers_) {
+        if (!consumer->wait_for_jobs(deadline))
+            released += consumer->release_running(deadline + release_timeout);
+    }
+    bool claims_pending = false;
+    for (const auto& consumer : consumers_)
+        claims_pending |= !consumer->wait_for_claims(deadline + release_timeout);
+    for (const auto& consumer : consumers_)
+        consumer->wait_for_settlements(deadline + release_timeout);
+    for (const auto& consumer : consumers_) consumer->admission().flush(deadline + release_timeout);
+    if (claims_pending) database_->set_shutdown_deadline(runtime::Deadline::after({}).time());
+    router_->stop();
+    notifier_->finish();
+    stop_services();
+    close_inboxes();
+    state_ = State::stopped;
+    options_.observer->on({.type = Event::Type::stopped, .count = released});
+}
+
+// Also ends the waits of receivers for a start that will not come.
+void BrokerCore::close_inboxes() {
+    for (const auto& config : subscriptions_) {
+        if (config.options->inbox) config.options->inbox->close();
+    }
+}
+
+void BrokerCore::wake(std::string_view table, std::string_view queue) {
+    if (started_) router_->wake(table, queue); // every subscription claims at startup anyway
+}
+
+// A poll that is under way may have read too early, so it has to end first.
+bool BrokerCore::catch_up(runtime::Deadline deadline) {
+    if (!runtime_.wait_until_idle(deadline)) return false;
+    for (const auto& [table, poll] : polls_) poll->send_all_questions();
+    if (!runtime_.wait_until_idle(deadline)) return false;
+    component_->catch_up();
+    return true;
+}
+
+std::vector<runtime::Time> BrokerCore::next_scheduled_runs() {
+    std::vector<runtime::Time> times;
+    for (const auto& runner : declarations_.runners()) times.push_back(runner.next_run());
+    return times;
+}
+
+Health broker::HealthSource::read() const {
+    const std::lock_guard lock(mutex_);
+    if (core_ == nullptr) return last_;
+    core_->process().check("broker");
+    return core_->health();
+}
+
+void broker::HealthSource::detach() {
+    const std::lock_guard lock(mutex_);
+    last_ = std::exchange(core_, nullptr)->health();
+}
+
+Health BrokerCore::health() const {
+    Health health{.state = state_};
+    health.conflicts = database_->conflicts();
+    if (const auto* pool = database_->pool())
+        health.pool = {pool->size(), pool->in_use(), pool->waiting()};
+    auto& problems = health.problems;
+    health.live = health.state != Health::State::stopped;
+    if (health.state != Health::State::running)
+        problems.push_back(fmt::format("the broker is {}", to_string(health.state)));
+    if (!started_) return health;
+    std::vector<consume::Consumer::Status> consumers;
+    for (const auto& consumer : consumers_) consumers.push_back(consumer->status());
+    std::map<std::string_view, std::size_t> stuck_by_pool;
+    for (const auto& status : consumers)
+        stuck_by_pool[status.health.worker_pool] += status.stuck_workers;
+    for (const auto& status : consumers) {
+        const auto& one = health.subscriptions.emplace_back(status.health);
+        if (status.blocked ||
+            (status.pool_size > 0 && stuck_by_pool[one.worker_pool] >= status.pool_size)) {
+            health.live = false;
+            problems.push_back(
+                fmt::format("{} is blocked by stuck jobs: restart the process", one.subscription));
+        }
+        if (!one.error.empty())
+            problems.push_back(fmt::format("{} cannot claim: {}", one.subscription, one.error));
+        if (!one.settlement_error.empty())
+            problems.push_back(
+                fmt::format("{} cannot settle: {}", one.subscription, one.settlement_error));
+        if (!one.destination_error.empty())
+            problems.push_back(
+                fmt::format("{} cannot deliver: {}", one.subscription, one.destination_error));
+    }
+    for (const auto& agent : agents_) {
+        if (const auto error = agent.error(); !error.empty())
+            problems.push_back(fmt::format("cannot check for pauses: {}", error));
+    }
+    health.ready = problems.empty();
+    return health;
+}
+
+// The component may be about to revive dead jobs, which wakes their subscriptions.
+void BrokerCore::stop_if_drained() noexcept {
+    const auto all_drained = [this] {
+        return std::ranges::all_of(consumers_, [](const auto& one) {
+            return !one->config().options->drain || one->drained();
+        });
+    };
+    if (!all_drained()) return;
+    static_cast<void>(claim::failure_of([this] { component_->catch_up(); }));
+    if (all_drained()) stop_requested_.set();
+}
+
+} // namespace rowq::detail

@@ -1,0 +1,121 @@
+#include "core/engine/consume/claimer.hpp"
+
+#include "core/engine/claim/session_claim.hpp"
+#include "features/history/run_records.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+
+namespace rowq::detail::consume {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+std::size_t size_in_bytes(const Content& content) {
+    std::size_t size = size_of(content.payload) + content.headers.size();
+    for (const auto& value : content.row) size += size_of(value);
+    return size;
+}
+
+} // namespace
+
+Claimer::Claimer(
+    const SubscriptionConfig& config, const claim::Queue& queue, admission::Admission& admission,
+    DeliveryHistory& history, JobSupervisor& supervisor, ClaimErrors& errors, Reporter& reporter,
+    const std::shared_ptr<Completer>& completer, std::stop_token shutdown)
+    : config_(config),
+      queue_(queue),
+      admission_(admission),
+      delivery_history_(history),
+      supervisor_(supervisor),
+      claim_errors_(errors),
+      reporter_(reporter),
+      completer_handle_(completer),
+      shutdown_(std::move(shutdown)),
+      batch_wait_(queue, config.options->batch_wait) {}
+
+bool Claimer::prepare(Scheduler::Claim& claim, const JobIndex& in_flight, Time now) {
+    if (batch_wait_.enabled()) batch_wait_.set_in_flight(in_flight.ids());
+    return delivery_history_.update_exclusions(now, claim.exclusions);
+}
+
+void Claimer::check_readiness() {
+    try {
+        config_.options->readiness_check();
+    } catch (...) {
+        was_unready_ = true;
+        throw;
+    }
+    if (was_unready_.exchange(false))
+        reporter_.report(
+            {.type = Event::Type::reconnected, .text = "ready again, so claims go on"});
+}
+
+Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
+    if (claim.limit == 0) return Scheduler::ClaimResult{};
+    if (config_.options->readiness_check) check_readiness();
+    const Time sent = queue_.timeline.now();
+    const Timestamp began = queue_.clock.now();
+    const admission::Admission::Request request{
+        claim.limit,
+        shutdown_,
+        {.excluded_jobs = std::move(claim.exclusions), .skips_suspects = claim.skips_suspects},
+        claim.max_wait};
+    auto claimed = settlement != nullptr
+                       ? admission_.settle_and_claim(std::move(*settlement), request)
+                       : batch_wait_.claim(admission_, request);
+    if (!claimed) return Scheduler::ClaimFailure::not_sent;
+    claim_errors_.claim_succeeded();
+    auto result = make_jobs(*claimed, began);
+    if (!result.jobs.empty() && !shutdown_.stop_requested())
+        reporter_.report(
+            {.type = Event::Type::claimed,
+             .count = result.jobs.size(),
+             .claim_time =
+                 std::chrono::duration_cast<Job::Duration>(queue_.timeline.now() - sent)});
+    return result;
+} catch (...) {
+    return claim_errors_.claim_failed(reporter_.to_error(std::current_exception(), "claim"));
+}
+
+std::shared_ptr<Job> Claimer::make_job(std::unique_ptr<claim::ClaimedJob> held) const {
+    const int max_attempts = queue_.table.claims_count_attempts()
+                                 ? queue_.table.attempt_limits().of(held->content.kind)
+                                 : AttemptLimits::unlimited;
+    if (queue_.table.has(Role::started_at)) held->content.claimed_at = queue_.clock.now();
+    return std::make_shared<Job>(
+        std::move(held), config_.table, max_attempts, completer_handle_, queue_.timeline);
+}
+
+Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed, Timestamp began) {
+    Scheduler::ClaimResult result{
+        .full = claimed.full,
+        .blocked = claimed.blocked,
+        .rescan_at = claimed.rescan_at,
+        .limited_until = claimed.limited_until};
+    for (auto& held : claimed.rows) {
+        result.bytes += size_in_bytes(held->content);
+        if (const auto due_at = held->content.due_at)
+            result.longest_wait = std::max(result.longest_wait.value_or(0us), began - *due_at);
+        auto job = make_job(std::move(held));
+        if (config_.attach) job->attach(config_.attach(job->content, false));
+        job->record = config_.recorder->begin(config_.table, job->content);
+        result.jobs.push_back(std::move(job));
+    }
+    record_crashes(queue_, result.jobs);
+    // A receiver cannot wait for these readings. If one fails, the receiver gives the job back.
+    for (std::size_t i = 0; config_.options->inbox && i < result.jobs.size(); ++i) {
+        Job& job = as_job(result.jobs[i]);
+        if (claim::failure_of([&] { static_cast<void>(supervisor_.is_named_now(job)); })) break;
+        if (claim::failure_of([&] { config_.recall_earlier_attempts(job, job.attempt()); })) break;
+        if (auto* attachment = job.attachment())
+            static_cast<void>(claim::failure_of([&] { attachment->prepare(); }));
+    }
+    for (auto& held : claimed.rejected) {
+        const auto job = make_job(std::move(held));
+        if (claimed.evaded_filter) delivery_history_.delay(*job, 1s);
+        result.rejected.push_back(job);
+    }
+    return result;
+}
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,54 @@
+// A subscription as the application has declared it.
+#pragma once
+
+#include "core/engine/consume/job.hpp"
+#include "core/engine/consume/job_policy.hpp"
+#include "core/engine/consume/worker_limit.hpp"
+#include "features/workflow/stored_hooks.hpp"
+#include "core/engine/transition/transitions.hpp"
+#include "core/model/table/description.hpp"
+
+#include <rowq/detail/handler.hpp>
+#include <rowq/subscription.hpp>
+
+#include <memory>
+#include <string>
+
+namespace rowq::detail::consume {
+
+struct SubscriptionConfig {
+    TableSpec table;
+    std::string queue;
+    bool row_mode = false;
+    Handler handler;
+    std::shared_ptr<SubscriptionOptions> options;     // rowq::Subscription sets them until start()
+    control::DeathHooks death_hooks = {};             // set by start()
+    Attach attach = {};                               // set by start()
+    control::TransitionEffects effects = {};          // set by start()
+    RecallAttempts recall_attempts = {};              // set by start()
+    JobPolicies policies = {};                        // set by start()
+    std::optional<Id> only_job = {};                  // see Broker::run_job()
+    std::shared_ptr<history::Recorder> recorder = {}; // set by start()
+    std::shared_ptr<WorkerLimit> worker_limit = std::make_shared<WorkerLimit>();
+
+    // Call before a run. An earlier attempt may have crashed, and so have left no mark of its steps in
+    // the job's row. Throws Error.
+    void recall_earlier_attempts(Job& job, int attempt) const {
+        if ((attempt > 1 || job.lease_expired()) && !job.renewed_attempts() && recall_attempts)
+            recall_attempts(job, attempt);
+    }
+
+    // How messages refer to the subscription.
+    [[nodiscard]] const std::string& name() const noexcept {
+        return queue.empty() ? table.name() : queue;
+    }
+    [[nodiscard]] bool reads_one_fifo_group() const noexcept {
+        return table.fifo() && !table.all_fifo_groups();
+    }
+    [[nodiscard]] std::size_t max_running() const noexcept {
+        if (handler.call_batch) return options->workers;
+        return options->max_in_flight.value_or(options->workers);
+    }
+};
+
+} // namespace rowq::detail::consume

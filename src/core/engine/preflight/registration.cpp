@@ -1,0 +1,77 @@
+#include "core/engine/preflight/registration.hpp"
+
+#include <rowq/internal/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+namespace rowq::detail::control {
+
+namespace {
+
+// Indexed by ClaimStrategy.
+constexpr std::array<std::string_view, 3> claim_names{"row-lock", "lease", "advisory"};
+
+} // namespace
+
+Registration registration_of(const TableSpec& table) {
+    Registration settings{std::string(claim_names.at(static_cast<std::size_t>(table.strategy())))};
+    for (const auto& part : table.lock_key())
+        settings.lock_key += part.is_column ? fmt::format("{{{}}}", part.text) : part.text;
+    if (has_groups(table.ordering())) settings.order = table.ordering();
+    return settings;
+}
+
+// See ControlSql::own_lock_key().
+bool is_default_lock_key(std::string_view key) noexcept {
+    constexpr std::size_t max_bytes = 512;
+    return key == plain_lock_key ||
+           (key.size() <= max_bytes && key.starts_with("rowq:") && key.ends_with(":{id}") &&
+            key.find_first_of("{}") == key.size() - plain_lock_key.size());
+}
+
+TableSpec with_registered_key(TableSpec table, const std::optional<Registration>& registered) {
+    if (registered && is_default_lock_key(registered->lock_key) &&
+        registration_of(table).lock_key == plain_lock_key)
+        table.set_lock_key(registered->lock_key);
+    return table;
+}
+
+std::optional<ClaimStrategy> parse_claim(std::string_view name) noexcept {
+    const auto* found = std::ranges::find(claim_names, name);
+    if (found == claim_names.end()) return std::nullopt;
+    return static_cast<ClaimStrategy>(found - claim_names.begin());
+}
+
+std::string summary(const Registration& settings) {
+    if (!settings.lock_key.empty())
+        return fmt::format(
+            "the {} strategy and lock key \"{}\"", settings.claim, settings.lock_key);
+    if (!settings.order) return fmt::format("the {} strategy and no FIFO order", settings.claim);
+    return fmt::format(
+        "the {} strategy and the order {}", settings.claim, to_string(*settings.order));
+}
+
+std::string command_for(std::string_view subcommand, std::string_view table) {
+    return fmt::format("rowq {} --table {}", subcommand, shell_word(table));
+}
+
+std::string replace_command(std::string_view table, const Registration& wanted) {
+    std::string command = command_for("register", table) + " --claim " + wanted.claim;
+    if (!wanted.lock_key.empty()) command += " --lock-key " + shell_word(wanted.lock_key);
+    if (wanted.order) command.append(" --order ").append(to_string(*wanted.order));
+    return command + " --replace";
+}
+
+Error conflict_error(
+    std::string_view table, const Registration& registered, const Registration& wanted) {
+    const auto text = fmt::format(
+        "the table is registered with {}, which conflicts with {}: use the registered settings, "
+        "or stop the table's workers and run \"{}\"",
+        summary(registered), summary(wanted), replace_command(table, wanted));
+    return Error(ErrorCode::invalid_config, text).at(table, "");
+}
+
+} // namespace rowq::detail::control

@@ -1,0 +1,46 @@
+// A parsed PostgreSQL connection URL.
+#pragma once
+
+#include "core/storage/db/url.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace rowq::detail::db {
+
+using PgOptions = std::map<std::string, std::string>;
+
+// How long a connection keeps its server session. A proxy such as PgBouncer may assign another
+// session to each transaction, and pass the previous one on to other clients.
+enum class PoolMode : std::uint8_t { unknown, session, transaction };
+
+class PostgresUrl : public ServerUrl {
+public:
+    // Throws `connect` if the URL is invalid. `statement_timeout` is the default for
+    // tcp_user_timeout, which limits how long sent data may stay unacknowledged.
+    PostgresUrl(std::string_view url, std::chrono::milliseconds statement_timeout);
+
+    // The libpq options to try in order, each for one host. If libpq got all hosts at once, an
+    // unresponsive first host would use up the whole timeout.
+    [[nodiscard]] const std::vector<PgOptions>& attempts() const noexcept { return attempts_; }
+
+    // Whether the URL has several hosts, of which a writable one is wanted. That is the default.
+    [[nodiscard]] bool seeks_primary() const;
+
+    // The timeout for each attempt, if the URL sets one.
+    [[nodiscard]] std::optional<std::chrono::seconds> connect_timeout() const;
+
+    // rowq's own option pool_mode; `unknown` if the URL lacks it.
+    [[nodiscard]] PoolMode pool_mode() const noexcept { return pool_mode_; }
+
+private:
+    std::vector<PgOptions> attempts_;
+    PoolMode pool_mode_ = PoolMode::unknown;
+};
+
+} // namespace rowq::detail::db

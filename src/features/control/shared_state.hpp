@@ -1,0 +1,149 @@
+// Reads and writes what the workers and operators of one job table share through the control
+// tables: pauses, limits, cancel requests, heartbeats and counters.
+#pragma once
+
+#include "core/engine/claim/settle/effects.hpp"
+#include "features/control/declarations.hpp"
+#include "features/limits/limit_store.hpp"
+#include "features/control/schema.hpp"
+#include "core/engine/notify/table_poll.hpp"
+#include "core/foundation/runtime/timeline.hpp"
+#include "features/control/sql/shared_state.hpp"
+#include "features/control/sql/cancel.hpp"
+
+#include <rowq/history.hpp>
+#include <rowq/job_info.hpp>
+#include <rowq/limit.hpp>
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace rowq::detail::control {
+
+// Workers read their directives this often and, while they run jobs, send a heartbeat as often.
+inline constexpr std::chrono::seconds sync_interval = TablePoll::interval;
+// An idle worker sends a heartbeat this often, and every worker its counters. The running jobs of
+// a heartbeat that is older than this are ignored, since its process has probably died.
+inline constexpr std::chrono::seconds heartbeat_interval{5};
+
+// An operator's request to end a job that was in flight at the time.
+struct CancelRequest {
+    std::string id;
+    std::string job; // the job's id as text
+    sql::CancelEffect effect = sql::CancelEffect::mark_dead;
+    std::int64_t fingerprint = 0; // see JobCanceller
+};
+
+// See MaintenanceLease.
+struct MaintenanceLeaseRow {
+    std::string id;
+    std::string profile;
+};
+
+// What operators have asked of the workers.
+struct Directives {
+    std::vector<Pause> pauses;
+    std::vector<CancelRequest> requests;
+    std::vector<Limit> limits = {};
+    // Reports each pause or limit, once, that stays in effect although its row is gone.
+    std::vector<std::string> warnings = {};
+    std::vector<MaintenanceLeaseRow> leases = {}; // the live ones
+    std::vector<HistorySettings> history = {};
+};
+
+// What a subscription has done since it last reported; see rowq::Activity.
+struct Counters {
+    std::int64_t started = 0;
+    std::int64_t succeeded = 0;
+    std::int64_t retried = 0;
+    std::int64_t dead = 0;
+    std::int64_t waits = 0; // started jobs with a known wait time
+    std::int64_t total_wait_ms = 0;
+    std::int64_t max_wait_ms = 0;
+    std::int64_t dropped = 0;
+
+    bool operator==(const Counters&) const = default;
+    Counters& operator+=(const Counters& other) noexcept;
+};
+using CountersByQueue = std::map<std::string, Counters>;
+
+// Whether an error of SharedState means that the control tables are missing or not permitted.
+[[nodiscard]] bool is_unavailable(const Error& error) noexcept;
+// Whether the error comes from an outage, a failover, a lock or the shutdown, and so needs no remedy.
+[[nodiscard]] bool is_outage(const Error& error) noexcept;
+
+// Only the const methods may be called concurrently. All methods throw Error if the database fails or refuses.
+class SharedState {
+public:
+    // Does not connect. `limits` apply to every statement.
+    SharedState(db::Database& database, std::string_view job_table, db::RunOptions limits);
+
+    [[nodiscard]] const runtime::Timeline& timeline() const noexcept {
+        return database_.timeline();
+    }
+
+    // Looks for the control tables. The other methods require that they were found to be readable.
+    [[nodiscard]] TableAccess locate();
+    // Calls locate(), and throws `schema` with a hint unless the tables are readable. `feature`
+    // starts the message, as in "pausing a queue".
+    void require(std::string_view feature);
+    [[nodiscard]] const Schema& schema() const noexcept { return schema_; }
+    [[nodiscard]] Schema& schema() noexcept { return schema_; }
+    // The GRANT statements that a worker needs, without the user.
+    [[nodiscard]] std::string grants() const { return schema_.statements().grant_shared_state(); }
+
+    // Includes the pauses and limits of earlier calls whose rows are gone; see LastKnown.
+    [[nodiscard]] Directives directives(PolledRead* polled = nullptr);
+    // An empty queue name stands for the whole table.
+    void pause(const std::string& queue) const;
+    void resume(const std::string& queue) const; // for the whole table, ends every pause
+    [[nodiscard]] LimitStore limit_store() const { return {database_, limit_sql_, limits_}; }
+    // The declarations from which the stored limits, schedules and death hooks come.
+    [[nodiscard]] DigestsBySubject declarations(PolledRead* polled = nullptr) const;
+    [[nodiscard]] Timestamp now() const;                     // by the database's clock
+    void set_history(const HistorySettings& settings) const; // replaces those of its queue
+    void add_request(const CancelRequest& request);
+    [[nodiscard]] std::vector<CancelRequest> requests() const; // reads no other table
+    void remove_request(const std::string& id) const;
+    [[nodiscard]] claim::Effect request_removal(const std::string& id) const;
+
+    void add_lease(const MaintenanceLeaseRow& lease) const;
+    void renew_lease(const std::string& id) const;
+    void remove_leases(const std::string& id_prefix) const;
+    [[nodiscard]] std::string current_user() const;
+
+    // Both write the worker's row and add the counters, in one transaction.
+    void report(const WorkerInfo& worker, const CountersByQueue& counters) const;
+    void sign_off(const std::string& worker_id, const CountersByQueue& counters) const;
+    void prune() const; // deletes the rows of dead workers, and old counters, leases and pauses
+
+    [[nodiscard]] std::vector<WorkerInfo> workers();
+    // The minutes from `since` on in which anything was counted.
+    [[nodiscard]] std::map<Timestamp, Counters> counters(
+        const std::optional<std::string>& queue, Timestamp since);
+
+private:
+    using KnownPauses = LastKnown<std::string, Pause>; // by queue
+
+    void update_pauses(const KnownPauses::Rows& rows, Directives& found);
+    [[nodiscard]] db::Result read(db::Call call) const;
+    // Commits the calls together, and returns the number of rows that the last one changed.
+    std::int64_t write(const std::vector<db::Call>& calls) const;
+    // For heartbeats and maintenance leases, which are soon written again, and must go on without a standby.
+    void write_transient(const std::vector<db::Call>& calls) const;
+    void write_with_counters(db::Call call, const CountersByQueue& counters) const;
+
+    db::Database& database_;
+    db::RunOptions limits_;
+    Schema schema_;
+    sql::SharedStateSql sql_{schema_.statements()};
+    std::shared_ptr<const sql::LimitSql> limit_sql_;
+    KnownPauses known_pauses_;
+    KnownLimits known_limits_;
+    std::int64_t table_pause_changed_ms_ = 0; // the latest that has been read
+};
+
+} // namespace rowq::detail::control

@@ -1,0 +1,189 @@
+#include "features/history/run_records.hpp"
+
+#include "core/engine/claim/schema_tracker.hpp"
+#include "features/control/heartbeat.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+
+namespace rowq::detail::consume {
+
+namespace {
+
+// A delivery without a run matters only if it ends the job.
+bool is_recorded(const Job& job) {
+    return job.ran() ||
+           lifecycle::has_ended(
+               lifecycle::find(lifecycle::State::running, job.decision().event())->to.value());
+}
+
+const char* why_released(Decision::Reason reason) noexcept {
+    using enum Decision::Reason;
+    switch (reason) {
+    case conflict: return "its transaction met a deadlock or a serialization failure";
+    case failover: return "the database had become read-only";
+    case no_resources: return "its handler could not be started";
+    case dropped: return "its delivery was destroyed without an outcome";
+    default: return "";
+    }
+}
+
+// After its first words, an error quotes the handler's output or exception.
+void omit_quoted_text(const Job& job, std::string& error) {
+    if (job.record->omits_errors) error.clear();
+    if (job.log_limit() == 0) error = error.substr(0, error.find_first_of(":\n"));
+}
+
+// Under row locks, a crash rolls back every trace of the claim.
+bool may_follow_crash(const claim::Queue& queue, const Job& job) {
+    return job.content.lease_expired || (job.attempt() > 1 && !queue.table.has_crash_marker() &&
+                                         queue.table.strategy() != ClaimStrategy::row_lock);
+}
+
+std::vector<WorkerInfo> decode_heartbeats(const db::Result& rows) {
+    std::vector<WorkerInfo> workers(rows.rows());
+    for (std::size_t i = 0; i < workers.size(); ++i) {
+        workers[i].name = as_text(rows.at(i, 0)).value_or("");
+        workers[i].heartbeat_at = clamped_time<std::chrono::milliseconds>(rows.at(i, 2));
+        control::decode_status(as_text(rows.at(i, 1)).value_or(""), workers[i]);
+    }
+    return workers;
+}
+
+// Takes the worker and the start from the heartbeat that shows the job's latest start after `since`.
+void name_crashed_worker(RunRecord& crash, std::span<const WorkerInfo> workers, Timestamp since) {
+    crash.worker.clear();
+    since -= std::chrono::milliseconds(50); // a heartbeat has rounded times, by another clock
+    for (const auto& worker : workers) {
+        for (const auto& subscription : worker.subscriptions) {
+            const auto running =
+                std::ranges::find(subscription.running, crash.job, &RunningJob::id);
+            if (running == subscription.running.end() || running->started_at < since) continue;
+            since = running->started_at;
+            crash.worker = printable(worker.name);
+            crash.run_time = std::max(crash.ended_at, since) - since;
+        }
+    }
+}
+
+history::Records find_crashes(const claim::Queue& queue, std::span<const Job* const> jobs) {
+    constexpr std::size_t records_per_job = 20;
+    auto& recorder = *jobs.front()->record->recorder;
+    const auto catalog = queue.schema->catalog();
+    const auto needs_row = [&](const Job& job) {
+        return !job.content.lease_expired && job.attempt() == 2 && queue.table.records_failures();
+    };
+    std::vector<sql::Statement> queries;
+    for (const Job* job : jobs) {
+        queries.push_back(recorder.statements().select(
+            sql::records_of_job(job->id(), job->record->run.incarnation), {}, records_per_job,
+            false));
+        if (needs_row(*job))
+            queries.push_back(
+                sql::select_if_never_failed({queue.dialect, queue.table, catalog}, job->id()));
+    }
+    const auto results = recorder.read(queries);
+    const auto* result = results.begin();
+    std::vector<WorkerInfo> workers;
+    history::Records crashes;
+    for (const Job* job : jobs) {
+        const auto earlier = sql::HistorySql::read(*result++);
+        const bool never_failed = needs_row(*job) && (result++)->rows() > 0;
+        if (!has_unrecorded_crash(job->content, earlier, never_failed)) continue;
+        if (crashes.empty())
+            workers = decode_heartbeats(
+                recorder.read(std::array{recorder.statements().select_heartbeats()}).front());
+        auto& crash = *crashes.emplace_back(std::make_shared<history::Record>(*job->record));
+        recorder.finish(crash, RunOutcome::crashed);
+        crash.run.attempt = std::max(job->attempt() - 1, 0);
+        crash.run.error = "the worker that held the job died or lost its claim";
+        name_crashed_worker(
+            crash.run, workers, earlier.empty() ? Timestamp() : earlier.front().run.ended_at);
+    }
+    return crashes;
+}
+
+} // namespace
+
+// A release need not commit anything, so its record takes the backlog.
+std::shared_ptr<history::Record> finish_record(Job& job) noexcept try {
+    if (!is_recorded(job)) return nullptr;
+    const auto& decision = job.decision();
+    auto& run = job.record->run;
+    if (job.ran()) {
+        run.attempt = job.attempt();
+        run.run_time = job.run_time();
+        run.wait_time = job.wait_time();
+    }
+    if (!decision.termination)
+        run.error = decision.failure ? decision.failure->message : why_released(decision.reason);
+    omit_quoted_text(job, run.error);
+    job.record->recorder->finish(*job.record, lifecycle::recorded_as(decision.event()).value());
+    return decision.event() == lifecycle::Event::release ? nullptr : job.record;
+} catch (...) { // out of memory
+    return nullptr;
+}
+
+// If the outcome of the commit is unknown, either it has written the record or the job runs again.
+void complete_record(Job& job, const Error* failure) noexcept try {
+    auto& record = *job.record;
+    if (!is_recorded(job) || (failure != nullptr && !job.ran())) return;
+    if (record.was_sent && (failure == nullptr || failure->outcome_unknown())) return;
+    if (failure != nullptr && record.run.outcome != RunOutcome::interrupted) {
+        constexpr std::size_t max_error_bytes = 1'000;
+        const auto own_error =
+            record.run.error.empty() ? "" : "\nthe run had failed: " + record.run.error;
+        record.run.outcome = RunOutcome::lost;
+        if (!record.omits_errors)
+            record.run.error = printable(shortened(failure->what(), max_error_bytes)) + own_error;
+    }
+    record.recorder->write_later(std::move(record.run));
+} catch (...) { // out of memory
+    return;
+}
+
+void record_failed_step(const Job& job, std::string error) {
+    auto record = job.copy_record();
+    if (!record) return;
+    omit_quoted_text(job, error);
+    record->run.attempt = job.attempt();
+    record->run.error = std::move(error);
+    record->recorder->finish(*record, RunOutcome::failed);
+    record->recorder->write_later(std::move(record->run));
+}
+
+// Without an expired lease, a missing record proves a crash only if the history cannot have missed or pruned it.
+bool has_unrecorded_crash(
+    const Content& job, std::span<const sql::StoredRun> records, bool never_failed) {
+    bool is_covered = never_failed;
+    for (const auto& record : records) {
+        const auto& run = record.run;
+        if (run.outcome == RunOutcome::redriven)
+            return job.lease_expired || is_covered || job.attempt == 2;
+        // These two outcomes clear the lease. Before an expired one, they were those of an earlier run or of a step.
+        const bool clears_lease =
+            run.outcome == RunOutcome::interrupted || run.outcome == RunOutcome::failed;
+        const bool may_end_attempt = clears_lease ? !job.lease_expired : is_failure(run.outcome);
+        if (may_end_attempt && run.attempt == job.attempt - 1) return false;
+        is_covered |= run.attempt > 0 && run.attempt == job.attempt - 2;
+    }
+    return job.lease_expired || is_covered;
+}
+
+void record_crashes(const claim::Queue& queue, const JobList& claimed) {
+    std::vector<const Job*> maybe_crashed;
+    for (const auto& one : claimed) {
+        const Job& job = as_job(one);
+        if (job.record && job.record->recorder->is_writable() && may_follow_crash(queue, job))
+            maybe_crashed.push_back(&job);
+    }
+    if (maybe_crashed.empty()) return;
+    history::Records crashes;
+    try {
+        crashes = find_crashes(queue, maybe_crashed);
+        queue.database.write(history::Writes(crashes).calls(), claim::claim_limits);
+    } catch (const Error&) {
+        for (const auto& crash : crashes) crash->was_sent = false;
+    }
+    history::write_rest_later(crashes);
+}
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,155 @@
+#include "features/limits/limit_store.hpp"
+
+#include "core/foundation/base/stable_hash.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/db/conflict_retry.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace rowq::detail::control {
+
+namespace {
+
+Limit decode_limit(const db::Result& rows, std::size_t row) {
+    const auto number = [&](std::size_t column, std::int64_t max,
+                            std::int64_t strictest) -> std::optional<std::int64_t> {
+        const Value& value = rows.at(row, column);
+        if (std::holds_alternative<Null>(value)) return std::nullopt;
+        return std::clamp<std::int64_t>(as_integer(value).value_or(strictest), 1, max);
+    };
+    Limit limit{
+        as_text(rows.at(row, 0)).value_or(""), as_integer(rows.at(row, 1)).value_or(0) != 0,
+        number(2, max_limit, 1)};
+    const std::int64_t longest = max_rate_period.count();
+    const std::chrono::milliseconds period(number(4, longest, longest).value_or(longest));
+    if (const auto jobs = number(3, max_limit, 1))
+        limit.rate = Rate{*jobs, period, number(5, max_limit, 1)};
+    return limit;
+}
+
+// Makes `limit` at least as strict as `other`.
+void tighten(Limit& limit, const Limit& other) {
+    if (other.concurrency)
+        limit.concurrency = std::min(*other.concurrency, limit.concurrency.value_or(max_limit));
+    if (!other.rate) return;
+    const Rate rate = limit.rate.value_or(*other.rate);
+    limit.rate = Rate{
+        std::min(rate.jobs, other.rate->jobs), std::max(rate.period, other.rate->period),
+        std::min(rate.effective_burst(), other.rate->effective_burst())};
+}
+
+std::string limit_queue_problem(const TableSpec& table, const std::string& queue) {
+    if (!table.has(Role::queue))
+        return queue.empty() ? "" : "the table has no queue column: leave the queue out";
+    if (!queue.empty() && queue.size() <= sql::max_shared_queue_bytes && is_text_id(queue))
+        return "";
+    return fmt::format(
+        "a limit needs the name of its queue, as UTF-8 text of 1 to {} bytes",
+        sql::max_shared_queue_bytes);
+}
+
+std::string limit_problem(const TableSpec& table, const Limit& limit) {
+    const auto in_range = [](std::int64_t number) { return number >= 1 && number <= max_limit; };
+    const Rate rate = limit.rate.value_or(Rate{});
+    if (!limit.concurrency && !limit.rate) return "a limit needs a concurrency, a rate or both";
+    if (!in_range(limit.concurrency.value_or(1)) || !in_range(rate.jobs) ||
+        !in_range(rate.burst.value_or(1)))
+        return fmt::format(
+            "a limit's concurrency, rate and burst must be from 1 to {}; to start no jobs, pause "
+            "the queue",
+            max_limit);
+    if (rate.period.count() < 1 || rate.period > max_rate_period)
+        return "the period of a rate must be between 1 ms and 31 days";
+    if (limit.per_partition_key && !table.has(Role::partition_key))
+        return "a limit per key needs a partition key: add one to the table's description";
+    return limit_queue_problem(table, limit.queue);
+}
+
+void reject_limit(const TableSpec& table, const std::string& problem) {
+    if (!problem.empty()) throw Error(ErrorCode::invalid_config, problem).at(table.name(), "");
+}
+
+Value integer_or_null(std::optional<std::int64_t> number) {
+    return number ? Value{*number} : Value{};
+}
+
+db::Call limit_call(const db::Query& query, const Limit& limit, Value declaration) {
+    const auto& rate = limit.rate;
+    return db::make_call(
+        query, {limit.queue, std::int64_t{limit.per_partition_key},
+                integer_or_null(limit.concurrency), rate ? Value{rate->jobs} : Value{},
+                rate ? Value{std::int64_t{rate->period.count()}} : Value{},
+                rate ? integer_or_null(rate->burst) : Value{}, std::move(declaration)});
+}
+
+} // namespace
+
+std::int64_t decode_changed_time(const Value& value) {
+    const auto time = as_integer(value).value_or(0);
+    return time > max_stored_milliseconds ? 0 : time;
+}
+
+KnownLimits::Rows decode_limits(const db::Result& rows) {
+    KnownLimits::Rows limits;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        auto limit = decode_limit(rows, i);
+        auto& row = limits[{limit.queue, limit.per_partition_key}];
+        // Two rows describe the same limit only if one has an invalid `per_partition_key`.
+        if (row.restriction) tighten(limit, *row.restriction);
+        if (limit.concurrency || limit.rate) row.restriction = std::move(limit);
+        row.changed_ms = decode_changed_time(rows.at(i, 7));
+    }
+    return limits;
+}
+
+void check_limit_queue(const TableSpec& table, const std::string& queue) {
+    reject_limit(table, limit_queue_problem(table, queue));
+}
+
+void check_limit(const TableSpec& table, const Limit& limit) {
+    reject_limit(table, limit_problem(table, limit));
+}
+
+std::string digest_of(const Limit& limit) {
+    const auto rate = limit.rate.value_or(Rate{0, {}});
+    const auto values = fmt::format(
+        "{} {} {} {}", limit.concurrency.value_or(0), rate.jobs, rate.period.count(),
+        rate.burst.value_or(0));
+    return fmt::format("{:x}", stable_hash({values}));
+}
+
+void LimitStore::set(const Limit& limit) const {
+    write({limit_call(sql_->upsert_limit, limit, Null())});
+}
+
+void LimitStore::declare(const Limit& limit) const {
+    const auto digest = digest_of(limit);
+    write(
+        {limit_call(sql_->insert_limit, limit, digest),
+         limit_call(sql_->update_declared_limit, limit, digest)});
+}
+
+bool LimitStore::end_override(const std::string& queue, bool per_partition_key) const {
+    return write({db::make_call(sql_->end_override, {queue, std::int64_t{per_partition_key}})}) > 0;
+}
+
+void LimitStore::remove(const std::string& queue, bool per_partition_key) const {
+    write({limit_call(sql_->upsert_limit, {queue, per_partition_key}, std::string())});
+}
+
+// On SQLite, a durable write would sync the heartbeat that shares its commit, even if it deletes nothing.
+void LimitStore::prune_usage() const {
+    auto transient = *this;
+    transient.limits_.may_be_lost = true;
+    transient.write({db::make_call(sql_->prune_usage)});
+}
+
+std::int64_t LimitStore::write(const std::vector<db::Call>& calls) const {
+    return db::retry_on_conflict(
+        nullptr, [&] { return database_.write(calls, limits_).back().affected; });
+}
+
+} // namespace rowq::detail::control

@@ -134,6 +134,30 @@ TEST_P(Citus, a_table_with_an_order_needs_the_coordinator) {
     EXPECT_EQ(session().number("SELECT count(*) FROM events"), 0);
 }
 
+TEST_P(Citus, a_data_node_refuses_a_publisher_that_cannot_see_whether_there_is_an_order) {
+    static_cast<void>(create({.name = "events", .order = Ordering::key}));
+    const auto schema = session().one("SELECT current_schema"), user = schema + "_publisher";
+    session().run("CREATE ROLE " + user + " LOGIN");
+    session().run("GRANT USAGE ON SCHEMA " + schema + " TO " + user);
+    session().run("GRANT INSERT, SELECT ON events TO " + user);
+    Broker broker(url_of(node_of("events", true)) + "&user=" + user, options());
+    const auto push = error_of(
+        [&] { Publisher<std::string>(broker, standard_table({.name = "events"}), "q").push("job"); });
+    expect_words(push.value().what(), "may not read its registration");
+}
+
+TEST_P(Citus, no_table_is_created_that_no_worker_could_serve) {
+    Broker broker(database().url(), options());
+    for (const StandardTableOptions& wanted : std::vector<StandardTableOptions>{
+             {.name = "refused", .claim = ClaimStrategy::advisory},
+             {.name = "refused", .order = Ordering::queue},
+             {.name = "refused", .trigger = true}}) {
+        const auto error = error_of([&] { create_standard_table(broker, wanted); });
+        expect_words(error.value().what(), "distributed schema");
+    }
+    EXPECT_EQ(session().number("SELECT count(to_regclass('refused'))"), 0);
+}
+
 TEST_P(Citus, the_doctor_accepts_the_ids_of_data_nodes) {
     const auto table = create({.name = "tasks"});
     Broker node(url_of(node_of("tasks")), options());

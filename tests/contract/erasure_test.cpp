@@ -137,6 +137,19 @@ TEST_P(Erasing, spares_another_job_that_has_had_the_id) {
     EXPECT_EQ(places_of(bob), places);
 }
 
+TEST_P(Erasing, spares_a_row_of_another_partition_that_has_the_same_id) {
+    if (!postgres()) GTEST_SKIP() << "the table is written for PostgreSQL";
+    session().run(
+        "CREATE TABLE parts (id bigint, queue text, payload text, locked_until timestamptz)"
+        " PARTITION BY LIST (queue); CREATE TABLE part_a PARTITION OF parts FOR VALUES IN ('a');"
+        " CREATE TABLE part_b PARTITION OF parts DEFAULT;"
+        " INSERT INTO parts VALUES (1, 'a', '" + ada + "'), (1, 'b', '" + bob + "')");
+    const auto parts =
+        rowq::table("parts").id("id").queue("queue").payload("payload").locked_until("locked_until");
+    Admin(*client, parts).erase({.search = ada});
+    EXPECT_EQ(session().column("SELECT payload FROM parts"), std::vector{bob});
+}
+
 TEST_P(Erasing, takes_several_batches_and_says_what_it_could_not_search) {
     publisher().push_many(std::vector(210, ada));
     admin->cancel_all({.queue = "q"});

@@ -131,7 +131,15 @@ void check_order_on_citus(db::Database& database, const TableSpec& table) {
     const auto citus = preflight::read_citus_table(database, table);
     if (!citus || citus->on_coordinator) return;
     Schema schema(database, table.name());
-    const auto registered = look_up_registration(schema).registration;
+    const auto [registered, denied] = look_up_registration(schema);
+    if (denied)
+        throw Error(
+            ErrorCode::invalid_config,
+            "on a data node of Citus, rowq must know that the table has no order, but this user may "
+            "not read its registration: connect to the coordinator, or " +
+                schema.statements().grant_reading() + " to this user",
+            {.cause = ErrorCause::permission_denied})
+            .at(table.name(), "");
     if (!has_groups(table.ordering()) && !(registered && registered->order)) return;
     using namespace preflight::feature;
     preflight::throw_errors(preflight::check_rules({ordered_table, data_node}));

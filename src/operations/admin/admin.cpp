@@ -201,7 +201,7 @@ public:
             throw tables_.invalid("the dead letter's name must be UTF-8 text, and not empty");
         if (filter_.state || filter_.queue)
             throw tables_.invalid(
-                "a redrive from a dead letter takes its jobs in any state: name no state or queue in the filter");
+                "a redrive from a dead letter takes its queued and dead jobs: name no state or queue in the filter");
         if (to) check_destination(from, *to);
         if (!target.table.has(Role::queue)) return redrive_from_table(from);
         if (!to && !target.table.has(Role::errors))

@@ -1,4 +1,6 @@
 #include "operations/admin/erasure.hpp"
+#include "core/engine/preflight/topology.hpp"
+#include "core/engine/preflight/role_checks.hpp"
 
 #include "core/model/lifecycle/incarnation.hpp"
 #include "operations/admin/history.hpp"
@@ -147,6 +149,9 @@ public:
         else
             report_.notes.emplace_back(
                 "the control tables are missing or hidden from this user, so only the jobs' rows were searched");
+        if (!target_.table.has(Role::queue))
+            report_.notes.emplace_back(
+                "a dead-letter table is not searched: if the workers have one, describe it as a job table and erase there too");
     }
 
     // The rows come first, so that a job which finishes meanwhile is found in the history.
@@ -191,8 +196,15 @@ private:
         return control::read_stored_jobs(view.t, tables_.read(sql::select_listed_jobs(view, ids)));
     }
 
+    // Citus refuses the functions of a search in a DELETE. The job is locked by then, so a unique id
+    // is enough to name it.
+    [[nodiscard]] bool deletes_by_id_alone() const {
+        return query_.search && preflight::is_in_distributed_schema(target_.database, target_.table) &&
+               !preflight::read_catalog(target_.database, target_.table).ids_may_repeat;
+    }
+
     void erase_rows(const sql::JobView& view) {
-        const auto statements = sql::erase_statements(view, query_);
+        const auto statements = sql::erase_statements(view, query_, deletes_by_id_alone());
         query::Inputs inputs{.now = target_.now};
         inputs.limit = jobs_per_transaction;
         for (query::Position last;; inputs.cursor = &last) {

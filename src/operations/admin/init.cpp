@@ -1,4 +1,8 @@
 #include "operations/admin/init.hpp"
+#include "core/engine/preflight/topology.hpp"
+#include "core/storage/sql/postgres/citus.hpp"
+#include "core/storage/query/bind.hpp"
+#include "core/engine/preflight/rules.hpp"
 
 #include "features/control/installation.hpp"
 #include "core/engine/preflight/registration.hpp"
@@ -32,6 +36,24 @@ void require_key_column(const sql::Catalog& catalog, std::string_view table, Ord
         ErrorCode::schema,
         "order by key needs a partition_key column that is NOT NULL: alter the table first, or create another")
         .at(table, "");
+}
+
+// A worker would refuse these settings, but only after they have been registered.
+void check_distributed_schema(
+    db::Database& database, const sql::ControlSql& control, const TableSpec& table, bool has_trigger) {
+    if (database.kind() != db::Kind::postgres || !database.server().has_citus) return;
+    const auto select = sql::select_distributed_schema(control.postgres_schema_name());
+    if (query::fetch(database, select, {}).rows() == 0) return;
+    const std::string queue;
+    const SubscriptionOptions defaults;
+    const preflight::Request worker{.table = table, .queue = queue, .options = defaults, .lease = {}};
+    preflight::throw_errors(preflight::check_topology(
+        {.citus = preflight::CitusTable{.in_distributed_schema = true}},
+        preflight::features_of(worker, database.kind())));
+    if (has_trigger)
+        throw Error(
+            ErrorCode::invalid_config,
+            "a distributed schema of Citus can have no trigger, and its workers poll: leave the trigger out");
 }
 
 // Verifies the columns, because IF NOT EXISTS also accepts an existing table with another schema.
@@ -86,6 +108,7 @@ bool init(
     const auto adapted = sql::with_existing_columns(options, catalog);
     const TableSpec table = sql::indexed_init_table(dialect, adapted);
     if (!catalog.columns.empty()) require_key_column(catalog, options.table, options.ordering());
+    check_distributed_schema(database, schema.statements(), TableSpec(sql::init_description(options)), options.notify_trigger);
     control::prepare_for_creation(schema, table);
     if (!catalog.columns.empty()) check_created(database, options); // before adding any index
     for (const auto& statement : dialect.init_ddl(adapted)) schema.write(statement);

@@ -181,7 +181,7 @@ std::vector<IdlePoller::Requests> IdlePoller::due_requests(Occasion occasion) co
         Requests requests;
     };
     const bool database_changed = occasion == Occasion::external_write;
-    // By the text of their statement and, if that checks only one queue, by its name.
+    // By the text of their statement.
     std::map<std::string_view, Group> groups;
     const auto now = database_.timeline().now();
     for (const auto& consumer : consumers_) {

@@ -114,7 +114,8 @@ Planned plan_queue(
     if (batch_size_of(request, table) > 1) table.use_batches();
     auto plan = dialect.plan(table, catalog, dead_letter_destination(request));
     plan.custom = custom_statements(request.options.custom, table, catalog, dialect);
-    if (request.writes && table.is_distributed())
+    // Also for an ordinary table, whose schema can be distributed while the worker runs.
+    if (request.writes && database.kind() == db::Kind::postgres && database.server().has_citus)
         plan.two_phase_commit = sql::require_two_phase_commit(dialect.quote_table(table.name()));
     if (request.options.batch_wait.count() > 0 && batch_size_of(request, table) > 1)
         plan.due_ids = sql::select_due_ids({dialect, table, catalog});

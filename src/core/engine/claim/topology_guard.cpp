@@ -11,6 +11,7 @@ TopologyGuard::TopologyGuard(
       table_(request.table),
       dead_letter_table_(preflight::dead_letter_table(request)),
       features_(preflight::features_of(request, database.kind())),
+      is_in_citus_(checked.citus.has_value()),
       accepted_cluster_(checked.cluster.kind),
       accepted_losses_(lost_connections()) {}
 
@@ -29,6 +30,10 @@ void TopologyGuard::before_claim() {
     const auto losses = lost_connections();
     const auto topology = preflight::read_topology(database_, table_, dead_letter_table_);
     require(topology);
+    if (topology.citus.has_value() != is_in_citus_)
+        throw Error(
+            ErrorCode::invalid_config,
+            "claims have stopped, because the table has entered or left Citus: restart the worker");
     accepted_cluster_ = topology.cluster.kind;
     accepted_losses_ = losses;
 }

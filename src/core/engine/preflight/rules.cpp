@@ -127,7 +127,7 @@ constexpr auto all_rules = std::to_array<Rule>({
     {retention, excludes, custom_where, "it does not tell whose finished jobs to delete",
      "move the condition to the table's where"},
     {keep_dead, excludes, moves_dead, "dead letters may have workers of their own",
-     "delete them with \"rowq purge\""},
+     "delete them with \"rowq delete --queue NAME\", or subscribe to that queue"},
     {keep_dead, excludes, dead_head_blocks, "a FIFO group would continue without its dead job",
      "use the order key-skip-dead or queue-skip-dead"},
 

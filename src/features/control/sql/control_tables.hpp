@@ -92,12 +92,12 @@ public:
     // For on_duplicate(): sets the table's changed_ms to the time that was to be inserted, or as much
     // later as is needed to make the column grow.
     [[nodiscard]] std::string advance_changed_time(std::string_view table) const;
+    [[nodiscard]] std::string postgres_schema_name() const; // an expression; see locate()
     // Selects a row if the table exists in the job table's schema.
     [[nodiscard]] std::string select_if_exists(std::string_view table) const;
 
 private:
     [[nodiscard]] std::string select_if_version_is_unknown() const; // not for PostgreSQL
-    [[nodiscard]] std::string postgres_schema_name() const;         // an expression; see locate()
     [[nodiscard]] std::string text_or_null(std::string_view text) const;
 
     db::Kind kind_;

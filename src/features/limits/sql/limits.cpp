@@ -76,7 +76,7 @@ LimitSql::LimitSql(const ControlSql& control) {
         " IF(version = rowq_version, rowq_expires, expires_us), version = IF(version ="
         " rowq_version, {3}, version)",
         if_unchanged);
-    // Citus sends the statement to the coordinator as a whole only inside WITH.
+    // Citus sends the statement to the schema's node as a whole only inside WITH.
     swap_usage = query(
         control.pick("WITH rowq_swap AS (", "", "") +
         "INSERT INTO {usage} (table_name, queue, key_hash, version, refilled_us, shares, expires_us)"

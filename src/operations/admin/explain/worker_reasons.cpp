@@ -131,6 +131,11 @@ void add_no_worker(const Situation& at, Reasons& reasons) {
             {{"similar_queue", similar},
              {"queues_with_workers", comma_list(queues)},
              {"stopping", comma_list(stopping)}})};
+    if (const auto& errors = at.job().errors; !errors.empty() && !errors.back().queue.empty() &&
+                                              errors.back().queue != at.job().queue)
+        reason.fix += fmt::format(
+            " The job was moved here when it died in queue {}; to bring it back, run {}.",
+            errors.back().queue, at.command("redrive --from " + shell_word(at.job().queue), at.facts.id));
     if (!stopping.empty()) {
         reason.message = fmt::format("The workers of {} are shutting down.", at.queue_phrase());
         reason.fix = "Start new ones.";

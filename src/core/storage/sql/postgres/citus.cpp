@@ -13,6 +13,11 @@ Statement select_citus_table(const TableSpec& table) {
         literal(postgres_dialect().quote_table(table.name())) + ")");
 }
 
+Statement select_distributed_schema(const std::string& name) {
+    return Statement(
+        "SELECT 1 FROM pg_dist_schema JOIN pg_namespace ON oid = schemaid WHERE nspname = " + name);
+}
+
 Statement require_two_phase_commit(const std::string& quoted_table) {
     return Statement("INSERT INTO " + quoted_table + " SELECT FROM generate_series(1, 0)");
 }

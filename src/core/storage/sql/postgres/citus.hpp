@@ -11,6 +11,9 @@ namespace rowq::detail::sql {
 // server is the coordinator.
 [[nodiscard]] Statement select_citus_table(const TableSpec& table);
 
+// Returns a row if the schema that the SQL expression `name` yields is distributed.
+[[nodiscard]] Statement select_distributed_schema(const std::string& name);
+
 // Makes a handler's transaction atomic, also if it writes to ordinary tables of this server. Citus
 // ignores those when it decides whether a commit needs two phases. It would commit the ack on the
 // schema's node first, and a crash could lose the rest. The statement inserts no row, but Citus

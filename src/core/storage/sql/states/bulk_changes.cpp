@@ -155,7 +155,7 @@ BulkStatements delete_statements(
     return statements;
 }
 
-BulkStatements erase_statements(const JobView& view, const EraseQuery& query) {
+BulkStatements erase_statements(const JobView& view, const EraseQuery& query, bool by_id_alone) {
     const auto deleting = [&](const Sql& condition) {
         return bulk_change(
             view.t, conjunction({condition, matches_erasure(view.t, query)}),
@@ -165,9 +165,7 @@ BulkStatements erase_statements(const JobView& view, const EraseQuery& query) {
     auto statements = deleting(is_deletable(view, {}, {}));
     statements.find = all.find;
     statements.find_after = all.find_after;
-    // Citus refuses the functions of a search in a DELETE. The job is locked by then, so a unique id
-    // is enough to name it.
-    if (query.search && !view.t.catalog.ids_may_repeat)
+    if (by_id_alone)
         statements.change = delete_statements(view, {}, {}).change;
     statements.changes_queued_jobs = true;
     return statements;

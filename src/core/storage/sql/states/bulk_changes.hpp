@@ -34,7 +34,8 @@ struct BulkStatements {
     const JobView& view, const JobFilter& filter, std::optional<Timestamp> ended_by = {});
 
 // Deletes the jobs that the query selects, unless they are running. `find` includes the running ones.
-[[nodiscard]] BulkStatements erase_statements(const JobView& view, const EraseQuery& query);
+// With `by_id_alone`, the DELETE does not repeat the query, so the ids must be unique.
+[[nodiscard]] BulkStatements erase_statements(const JobView& view, const EraseQuery& query, bool by_id_alone);
 
 // Selects the next `limit` rows in id order, optionally after Parameter::cursor_id: the id, and
 // whether delete_statements() applies to the row.

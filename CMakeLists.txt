@@ -32,6 +32,8 @@ include(cmake/relay.cmake)
 include(cmake/public_targets.cmake) # rowq::rowq and its components, static or shared
 
 if(ROWQ_CLI)
+    include(cmake/handlers.cmake)
+    include(cmake/dashboard.cmake)
     include(cmake/cli.cmake)
 endif()
 if(ROWQ_INSTALL)

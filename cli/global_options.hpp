@@ -1,13 +1,14 @@
 // The options that all commands share, and the error for an invalid command line.
 #pragma once
 
+#include "handlers/usage_error.hpp"
+
 #include <rowq/any_table.hpp>
 #include <rowq/config.hpp>
 
 #include <map>
 #include <memory>
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -30,19 +31,7 @@ struct GlobalOptions {
     std::shared_ptr<Descriptions> described_tables = std::make_shared<Descriptions>();
 };
 
-// An invalid command line. The CLI exits with code 2.
-class UsageError : public std::runtime_error {
-public:
-    using std::runtime_error::runtime_error;
-};
-
-// Calls one of the library's parsers, and turns its error into a UsageError that names the option.
-template <class T>
-[[nodiscard]] T parse_option(
-    std::string_view option, T (*parse)(std::string_view), std::string_view text) try {
-    return parse(text);
-} catch (const Error& error) {
-    throw UsageError(std::string(option) + ": " + error.what());
-}
+using handlers::parse_option;
+using handlers::UsageError;
 
 } // namespace rowq::cli

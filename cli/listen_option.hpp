@@ -1,8 +1,8 @@
 // Parses the value of --listen.
 #pragma once
 
+#include "dashboard/http/server.hpp"
 #include "global_options.hpp"
-#include "http/server.hpp"
 
 #include <fmt/format.h>
 

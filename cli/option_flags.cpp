@@ -1,7 +1,7 @@
 #include "option_flags.hpp"
 
 #include "global_options.hpp"
-#include "parsing.hpp"
+#include "handlers/parsing.hpp"
 
 #include <fmt/format.h>
 
@@ -35,7 +35,7 @@ OptionValue parse_key_weights(const std::string& flag, const std::vector<std::st
         const auto equals = given.rfind('=');
         const auto weight = equals == std::string::npos
                                 ? std::nullopt
-                                : parse_number<int>(given.substr(equals + 1));
+                                : handlers::parse_number<int>(given.substr(equals + 1));
         if (!weight || *weight < 1)
             throw UsageError(fmt::format("{} {}: write KEY=N, where N is at least 1", flag, given));
         if (!weights.emplace(given.substr(0, equals), *weight).second)
@@ -56,7 +56,7 @@ CLI::Option* add_option_flag(CLI::App& app, const Option& option, OptionValues& 
         values[option.name] = value;
     };
     const auto store_count = [store](const std::string& given) {
-        const auto number = parse_number<std::int64_t>(given);
+        const auto number = handlers::parse_number<std::int64_t>(given);
         store(number ? OptionValue(*number) : OptionValue(given));
     };
     using Texts = std::vector<std::string>;

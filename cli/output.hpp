@@ -1,7 +1,7 @@
 // Prints lines, JSON and tables.
 #pragma once
 
-#include "standard_streams.hpp"
+#include "handlers/standard_streams.hpp"
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -10,6 +10,13 @@
 #include <vector>
 
 namespace rowq::cli {
+
+using handlers::erase_status;
+using handlers::limit_writes_after_stop_signal;
+using handlers::print_error;
+using handlers::print_log;
+using handlers::print_status;
+using handlers::print_unbuffered;
 
 // These write to standard output and throw std::runtime_error if it is closed or full.
 void print_bytes(std::string_view bytes);

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "global_options.hpp"
-#include "standard_streams.hpp"
+#include "output.hpp"
 
 #include <unistd.h>
 

@@ -1,17 +1,12 @@
 #include "result_output.hpp"
 
-#include "admin_json.hpp"
+#include "handlers/result_json.hpp"
 #include "output.hpp"
-#include "parsing.hpp"
-#include "resident/message.hpp"
 
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <unistd.h>
-
-#include <vector>
 
 namespace rowq::cli {
 
@@ -25,17 +20,6 @@ JobStatus exit_status_of(ResultState state) {
     case ResultState::dead: return job_dead;
     default: return job_interrupted;
     }
-}
-
-std::string result_as_json(const JobResult& result) {
-    const auto id = to_string(result.id);
-    auto text = fmt::format(
-        R"({{"id":{},"state":"{}")", result.id.is_integer() ? id : quote_json(id),
-        to_string(result.state));
-    if (result.value) text += ',' + bytes_json_member("value", *result.value);
-    if (!result.error.empty()) text += R"(,"error":)" + quote_json(result.error);
-    if (result.ended_at) text += R"(,"ended_at":)" + quote_json(time_text(*result.ended_at));
-    return text + '}';
 }
 
 std::string why_not_done(const JobResult& result) {
@@ -63,7 +47,7 @@ bool was_omitted(const JobResult& result) {
 CommandOutput result_output(std::span<const JobResult> results, ResultFormat format) {
     CommandOutput output;
     for (const auto& result : results) {
-        const auto text = format == ResultFormat::json ? result_as_json(result) + '\n'
+        const auto text = format == ResultFormat::json ? handlers::result_as_json(result) + '\n'
                                                        : result.value.value_or("");
         output.out += text;
         if (format == ResultFormat::lines && results.size() > 1 && !text.ends_with('\n'))
@@ -74,18 +58,6 @@ CommandOutput result_output(std::span<const JobResult> results, ResultFormat for
             output.status = was_omitted(result) ? job_dead : exit_status_of(result.state);
     }
     return output;
-}
-
-std::string bytes_json_member(std::string_view name, std::string_view bytes) {
-    if (is_utf8(bytes)) return fmt::format(R"("{}":{})", name, quote_json(bytes));
-    return fmt::format(R"("{}_base64":"{}")", name, resident::to_base64(bytes));
-}
-
-std::string parents_json_member(const Delivery& delivery) {
-    std::vector<std::string> parents;
-    for (const auto& parent : Workflow(delivery).parents())
-        parents.push_back(result_as_json(parent));
-    return fmt::format(R"("parents":[{}])", fmt::join(parents, ","));
 }
 
 } // namespace rowq::cli

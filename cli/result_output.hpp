@@ -1,4 +1,4 @@
-// The results of jobs as the CLI prints them, and as commands and endpoints receive them.
+// The results of jobs as the CLI prints them.
 #pragma once
 
 #include <rowq/workflow.hpp>
@@ -7,7 +7,6 @@
 
 #include <span>
 #include <string>
-#include <string_view>
 
 namespace rowq::cli {
 
@@ -43,11 +42,6 @@ enum class ResultFormat : std::uint8_t {
 
 // The status is that of the first job that has failed, or else job_pending if one has not ended.
 [[nodiscard]] CommandOutput result_output(std::span<const JobResult> results, ResultFormat format);
-
-// Returns `"NAME":"TEXT"`, or `"NAME_base64":".."` if the bytes are not UTF-8.
-[[nodiscard]] std::string bytes_json_member(std::string_view name, std::string_view bytes);
-// Returns `"parents":[..]`. Throws like Workflow::parents().
-[[nodiscard]] std::string parents_json_member(const Delivery& delivery);
 
 // Whether the job is done, but its value could not be kept.
 [[nodiscard]] bool was_omitted(const JobResult& result);

@@ -1,4 +1,4 @@
-# Writes a source file that defines find_asset() of cli/dashboard/assets.hpp.
+# Writes a source file that defines find_asset() of dashboard/assets.hpp.
 #
 #   cmake -DOUTPUT=FILE.cpp -DROOT=FOLDER -DFILES=A;B -P embed.cmake
 #
@@ -8,7 +8,7 @@ cmake_minimum_required(VERSION 3.25)
 
 set(code "#include \"dashboard/assets.hpp\"\n\nusing namespace std::string_view_literals;\n\n")
 string(APPEND code
-    "std::optional<std::string_view> rowq::cli::dashboard::find_asset(std::string_view name) {\n")
+    "std::optional<std::string_view> rowq::dashboard::find_asset(std::string_view name) {\n")
 foreach(file ${FILES})
     cmake_path(RELATIVE_PATH file BASE_DIRECTORY ${ROOT} OUTPUT_VARIABLE name)
     if(name MATCHES "^\\.\\./")

@@ -2,6 +2,7 @@
 
 file(GLOB_RECURSE rowq_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*.cpp)
 list(FILTER rowq_sources EXCLUDE REGEX "/src/operations/metrics/[^/]*$")   # see metrics.cmake
+list(FILTER rowq_sources EXCLUDE REGEX "/src/handlers/")   # see handlers.cmake
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND NOT ROWQ_POSIX)
     list(FILTER rowq_sources EXCLUDE REGEX "/src/core/foundation/platform/posix/")
 else()

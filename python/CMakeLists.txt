@@ -29,14 +29,17 @@ find_package(Python 3.11 REQUIRED COMPONENTS Interpreter Development.Module ${SK
 find_package(fmt REQUIRED)
 find_package(nanobind CONFIG REQUIRED)
 
-file(GLOB protocol_sources CONFIGURE_DEPENDS ../cli/resident/*.cpp)
+if(ROWQ_PREFIX)   # an installation does not have this private library
+    include(../cmake/handlers.cmake)
+    set_target_properties(rowq_handlers PROPERTIES UNITY_BUILD ON)
+endif()
+
 nanobind_add_module(_native STABLE_ABI NB_SUPPRESS_WARNINGS
-    native/module.cpp native/engine.cpp native/worker.cpp ${protocol_sources})
-set_target_properties(_native PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 5)
-target_include_directories(_native PRIVATE ../cli ../src)   # the latter for foundation/platform
+    native/module.cpp native/engine.cpp native/worker.cpp)
+set_target_properties(_native PROPERTIES UNITY_BUILD ON)
 target_compile_options(_native PRIVATE
     -Wall -Wextra -Wshadow -Wconversion $<$<BOOL:${ROWQ_WERROR}>:-Werror>)
-target_link_libraries(_native PRIVATE rowq::rowq fmt::fmt PkgConfig::sqlite3)
+target_link_libraries(_native PRIVATE rowq_handlers rowq::rowq fmt::fmt PkgConfig::sqlite3)
 if(NOT APPLE)   # its linker has no such option, and binds each symbol to one library anyway
     target_link_options(_native PRIVATE LINKER:--exclude-libs,ALL)
 endif()

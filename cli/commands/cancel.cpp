@@ -1,8 +1,8 @@
 // rowq cancel and rowq delete: end jobs by id, even running ones, or many jobs by filter.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
+#include "dashboard/admin_json.hpp"
 #include "job_selection.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -64,7 +64,8 @@ void cancel_by_id(const GlobalOptions& globals, const CancelCommand& command, co
         const bool failed = result == CancelResult::finished || result == CancelResult::not_found;
         if (failed) failures.push_back(sentence);
         if (globals.json) {
-            nlohmann::json object{{"id", AdminJson().id(id)}, {"result", to_string(result)}};
+            nlohmann::json object{
+                {"id", dashboard::AdminJson().id(id)}, {"result", to_string(result)}};
             if (command.bulk.dry_run) object["dry_run"] = true;
             print_json(object);
         } else if (!globals.quiet && !failed) {
@@ -82,7 +83,7 @@ void cancel_with_children(
             admin.cancel_with_children(id, parse_duration("--timeout", command.wait));
         if (globals.json)
             print_json(
-                {{"id", AdminJson().id(id)},
+                {{"id", dashboard::AdminJson().id(id)},
                  {"cancelled", counts.cancelled},
                  {"requested", counts.requested}});
         else if (!globals.quiet)

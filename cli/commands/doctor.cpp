@@ -1,7 +1,7 @@
 // rowq doctor: checks a table and its database for known causes of trouble.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
+#include "dashboard/admin_json.hpp"
 
 #include <rowq/error.hpp>
 #include <rowq/internal/database.hpp>
@@ -126,7 +126,7 @@ void print_skipped(const std::vector<SkippedCheck>& skipped) {
 
 void print_report(const GlobalOptions& globals, const DoctorReport& report) {
     if (globals.json) {
-        auto object = AdminJson::of(report);
+        auto object = dashboard::AdminJson::of(report);
         object["table"] = globals.table;
         return print_json(object);
     }

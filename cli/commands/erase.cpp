@@ -1,8 +1,8 @@
 // rowq erase: deletes jobs with all that rowq stores about them.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
+#include "dashboard/admin_json.hpp"
 #include "job_selection.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -23,7 +23,7 @@ struct EraseCommand {
 
 void print_erasure(const GlobalOptions& globals, const EraseReport& report, bool dry_run) {
     if (globals.json) {
-        auto object = AdminJson().of(report);
+        auto object = dashboard::AdminJson().of(report);
         if (dry_run) object["dry_run"] = true;
         return print_json(object);
     }

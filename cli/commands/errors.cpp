@@ -1,8 +1,8 @@
 // rowq errors: groups dead and retrying jobs by the cause of their last failure.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
+#include "dashboard/admin_json.hpp"
 #include "job_selection.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -44,7 +44,7 @@ void run(const GlobalOptions& globals, const ErrorsCommand& command) {
     const auto found = groups.size();
     if (found > command.limit) groups.resize(command.limit);
     if (globals.json) {
-        for (const auto& group : groups) print_json(AdminJson().of(group));
+        for (const auto& group : groups) print_json(dashboard::AdminJson().of(group));
     } else {
         print_error_groups(groups, session.admin.info().now);
     }

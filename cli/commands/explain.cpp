@@ -1,7 +1,7 @@
 // rowq explain: says why a job is not running, and what to do about it.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
+#include "dashboard/admin_json.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -55,7 +55,7 @@ void run_explain(const GlobalOptions& globals, const ExplainCommand& command) {
     const AdminSession session(globals);
     const auto explanation = session.admin.explain(command.id);
     if (globals.json)
-        print_json(AdminJson().of(explanation));
+        print_json(dashboard::AdminJson().of(explanation));
     else
         print_explanation(command.id, explanation);
     flush_output();

@@ -1,11 +1,12 @@
 // rowq history lists runs and changes what is kept of them. rowq push-again repeats a finished job.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
-#include "job_runs.hpp"
+#include "dashboard/admin_json.hpp"
+#include "dashboard/job_runs.hpp"
 #include "job_selection.hpp"
 #include "progress_line.hpp"
+#include "run_output.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -31,7 +32,8 @@ RunFilter run_filter_of(const HistoryCommand& command, const Admin& admin) {
     auto filter = command.filter;
     if (command.id) filter.job = *command.id;
     if (command.outcomes)
-        filter.outcomes = parse_option("--outcome", parse_run_outcomes, *command.outcomes);
+        filter.outcomes =
+            parse_option("--outcome", dashboard::parse_run_outcomes, *command.outcomes);
     if (!command.since && !command.until) return filter;
     const auto now = admin.info().now;
     if (command.since) filter.since = parse_past_time("--since", *command.since, now);
@@ -94,7 +96,7 @@ void print_history(
         searched_cut_payloads |= page.searched_cut_payloads;
         for (const auto& one : page.runs) {
             if (globals.json) {
-                print_json(AdminJson().of(one));
+                print_json(dashboard::AdminJson().of(one));
             } else if (command.logs || command.id) {
                 print_whole_run(one);
             } else {
@@ -129,7 +131,7 @@ struct HistorySettingsCommand {
 void print_history_settings(const GlobalOptions& globals, const Admin& admin) {
     std::vector<std::vector<std::string>> cells;
     for (const auto& one : admin.history_settings()) {
-        if (globals.json) print_json(AdminJson::of(one));
+        if (globals.json) print_json(dashboard::AdminJson::of(one));
         const bool is_table = one.queue.empty();
         cells.push_back(
             {is_table ? "(table)" : one.queue, one.enabled.value() ? "yes" : "no",
@@ -202,7 +204,7 @@ void run_push_again(const GlobalOptions& globals, const JobSelection& jobs) {
     for (const auto& id : jobs.distinct_ids()) {
         const auto pushed = push_again(session.broker, describe(globals), id);
         if (globals.json)
-            print_json(AdminJson().of(pushed));
+            print_json(dashboard::AdminJson().of(pushed));
         else if (!globals.quiet)
             print_line(
                 printable(to_string(pushed.id)) +

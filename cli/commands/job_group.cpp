@@ -1,8 +1,8 @@
 // rowq job-group: lists, opens, closes, cancels and waits for job groups.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
+#include "dashboard/admin_json.hpp"
 #include "job_selection.hpp"
 #include "result_output.hpp"
 
@@ -46,7 +46,7 @@ public:
     void list() const {
         const auto page = session_.admin.job_groups(arguments_.after, arguments_.limit);
         if (globals_.json) {
-            for (const auto& group : page.job_groups) print_json(AdminJson::of(group));
+            for (const auto& group : page.job_groups) print_json(dashboard::AdminJson::of(group));
         } else {
             print_group_table(page.job_groups);
         }
@@ -63,7 +63,7 @@ public:
             throw std::runtime_error(fmt::format(
                 "there is no job group {}, or it has expired; see \"rowq job-group ls\"",
                 shell_word(name_)));
-        if (globals_.json) return print_json(AdminJson::of(*details));
+        if (globals_.json) return print_json(dashboard::AdminJson::of(*details));
         print_group_table({details->job_group});
         std::vector<std::vector<std::string>> cells;
         for (const auto& edge : details->graph.edges) {
@@ -105,7 +105,7 @@ public:
     void cancel() const {
         const auto result =
             session_.admin.cancel_job_group(name_, parse_duration("--timeout", arguments_.wait));
-        if (globals_.json) return print_json(AdminJson::of(result));
+        if (globals_.json) return print_json(dashboard::AdminJson::of(result));
         if (!globals_.quiet) print_line(fmt::format("{} cancelled", result.cancelled));
         if (result.requested > 0)
             print_note(
@@ -141,7 +141,7 @@ public:
 private:
     void report(const JobGroupStatus& group) const {
         if (globals_.json)
-            print_json(AdminJson::of(group));
+            print_json(dashboard::AdminJson::of(group));
         else if (!globals_.quiet)
             print_group_table({group});
     }

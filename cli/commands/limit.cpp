@@ -1,8 +1,8 @@
 // rowq limit: sets, lists and removes the concurrency and rate limits that all processes share.
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
-#include "limit_text.hpp"
-#include "parsing.hpp"
+#include "dashboard/admin_json.hpp"
+#include "handlers/parsing.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -66,7 +66,7 @@ void print_limits(const GlobalOptions& globals, const LimitCommand& command, con
     for (const auto& status : admin.limits()) {
         if (command.queue && status.limit.queue != *command.queue) continue;
         if (command.per_partition_key && !status.limit.per_partition_key) continue;
-        if (globals.json) print_json(limit_json(status));
+        if (globals.json) print_json(dashboard::limit_json(status));
         rows.push_back(limit_cells(status));
     }
     if (globals.json) return;
@@ -80,7 +80,7 @@ void print_limits(const GlobalOptions& globals, const LimitCommand& command, con
 
 std::optional<std::int64_t> parse_concurrency(const std::string& text) {
     if (text == "off") return std::nullopt;
-    const auto number = parse_number<std::int64_t>(text);
+    const auto number = handlers::parse_number<std::int64_t>(text);
     if (number && *number >= 1 && *number <= max_limit) return number;
     throw UsageError(fmt::format(
         "--concurrency must be off or a number from 1 to {}; to start no jobs, use \"rowq pause\"",
@@ -101,7 +101,8 @@ Limit changed_limit(const LimitCommand& command, const Admin& admin, Limit limit
     limit = stored_limit(admin, limit).value_or(limit);
     if (command.concurrency) limit.concurrency = parse_concurrency(*command.concurrency);
     if (command.rate) limit.rate.reset();
-    if (command.rate && *command.rate != "off") limit.rate = parse_rate("--rate", *command.rate);
+    if (command.rate && *command.rate != "off")
+        limit.rate = parse_option("--rate", parse_rate, *command.rate);
     if (!command.burst) return limit;
     if (!limit.rate) throw UsageError("--burst needs a rate: add --rate, such as --rate 100/m");
     limit.rate->burst = command.burst;
@@ -112,7 +113,7 @@ void change_limit(const GlobalOptions& globals, const LimitCommand& command, con
     Limit limit{resolve_queue(describe(globals), command.queue), command.per_partition_key};
     if (!command.remove) limit = changed_limit(command, admin, limit);
     const auto subject = limit_subject(globals, limit);
-    auto object = limit_json(limit);
+    auto object = dashboard::limit_json(limit);
     std::string text;
     if (limit.concurrency || limit.rate) {
         admin.set_limit(limit);

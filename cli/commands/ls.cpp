@@ -1,8 +1,8 @@
 // rowq ls: lists jobs.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
+#include "dashboard/admin_json.hpp"
 #include "job_selection.hpp"
 #include "mistakes.hpp"
 #include "progress_line.hpp"
@@ -81,7 +81,7 @@ void list_pages(
         missing -= page.jobs.size();
         for (auto& job : page.jobs) {
             if (globals.json)
-                print_json(AdminJson().of(job));
+                print_json(dashboard::AdminJson().of(job));
             else
                 jobs.push_back(std::move(job));
         }

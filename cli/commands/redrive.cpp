@@ -1,8 +1,8 @@
 // rowq redrive: makes dead jobs due again.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
+#include "dashboard/admin_json.hpp"
 #include "job_selection.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -70,7 +70,9 @@ void redrive_from_step(
             admin.redrive_from_step(id, command.from_step.value(), dry_run, command.from);
         if (globals.json)
             print_json(
-                {{"id", AdminJson().id(id)}, {"forgotten", forgotten}, {"dry_run", dry_run}});
+                {{"id", dashboard::AdminJson().id(id)},
+                 {"forgotten", forgotten},
+                 {"dry_run", dry_run}});
         else if (!globals.quiet)
             print_line(printable(on_one_line(fmt::format(
                 "job {} {}: {}", to_string(id),

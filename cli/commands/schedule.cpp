@@ -1,8 +1,8 @@
 // rowq schedule: manages the schedules that enqueue jobs at recurring times.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "assignment.hpp"
 #include "commands/commands.hpp"
+#include "dashboard/admin_json.hpp"
 
 #include <rowq/internal/text.hpp>
 #include <rowq/schedule.hpp>
@@ -95,7 +95,7 @@ void run_schedule_add(const GlobalOptions& globals, const ScheduleCommand& comma
     const auto change = session.admin.add_schedule(schedule);
     const auto stored = session.admin.show_schedule(schedule.name);
     if (!stored) reject_unknown_schedule(schedule.name);
-    auto object = AdminJson::of(*stored);
+    auto object = dashboard::AdminJson::of(*stored);
     object["change"] = to_string(change);
     std::string state = "it is paused";
     if (const auto next = stored->next_run) {
@@ -138,7 +138,7 @@ void run_schedule_ls(const GlobalOptions& globals, const ScheduleCommand&) {
     for (auto page = session.admin.schedules();;
          page = session.admin.schedules(page.schedules.back().schedule.name)) {
         for (const auto& info : page.schedules) {
-            if (globals.json) print_json(AdminJson::of(info));
+            if (globals.json) print_json(dashboard::AdminJson::of(info));
             cells.push_back(schedule_cells(info, page.now));
             if (!info.error.empty()) failures.push_back(info.schedule.name + ": " + info.error);
         }
@@ -185,7 +185,8 @@ void run_schedule_resume(const GlobalOptions& globals, const ScheduleCommand& co
 void run_schedule_now(const GlobalOptions& globals, const ScheduleCommand& command) {
     const auto id = AdminSession(globals).admin.run_schedule(command.schedule.name);
     report_schedule(
-        globals, {{"id", id ? AdminJson().id(*id) : nullptr}}, id ? to_string(*id) : "-");
+        globals, {{"id", id ? dashboard::AdminJson().id(*id) : nullptr}},
+        id ? to_string(*id) : "-");
 }
 
 void run_schedule_next(const GlobalOptions& globals, const ScheduleCommand& command) {
@@ -201,7 +202,7 @@ void run_schedule_next(const GlobalOptions& globals, const ScheduleCommand& comm
     for (const auto& run : runs) {
         const auto local = local_time_text(run);
         if (globals.json)
-            print_json({{"time", time_text(run.time)}, {"local_time", local}});
+            print_json({{"time", dashboard::time_text(run.time)}, {"local_time", local}});
         else
             print_line(local + "  " + format_relative_time(run.time - now));
     }

@@ -1,9 +1,10 @@
 // rowq show: prints one job's state, columns, runs and workflow.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
-#include "job_runs.hpp"
+#include "dashboard/admin_json.hpp"
+#include "dashboard/job_runs.hpp"
 #include "job_selection.hpp"
+#include "run_output.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -46,11 +47,11 @@ void show_as_text(const JobDetails& job, const AnyTable& table, Timestamp now) {
         if (name == job.wait_mark_column)
             print_field(name, width, "(none until its wait has ended)");
         else
-            print_field(name, width, is_history ? "(see below)" : value_text(value));
+            print_field(name, width, is_history ? "(see below)" : dashboard::value_text(value));
     }
 }
 
-void show_without_row(const JobRuns& past, std::string_view state) {
+void show_without_row(const dashboard::JobRuns& past, std::string_view state) {
     print_line("JOB");
     print_field("state", run_label_width, fmt::format("{}; it has left the table", state));
     if (past.runs.empty()) return;
@@ -59,7 +60,7 @@ void show_without_row(const JobRuns& past, std::string_view state) {
     print_job_of_run(full != past.runs.end() ? *full : past.runs.front());
 }
 
-void show_runs(const JobRuns& past) {
+void show_runs(const dashboard::JobRuns& past) {
     if (!past.runs.empty()) print_line("\nRUNS (newest first)");
     for (const auto& one : past.runs) {
         if (&one != past.runs.data()) print_line("");
@@ -116,7 +117,8 @@ void show_workflow(const JobWorkflow& workflow, Timestamp now) {
         if (!kept->error.empty()) result.emplace_back("error", kept->error);
         if (kept->value)
             result.emplace_back(
-                "value", value_text(*kept->value) + (workflow.result_truncated ? "..." : ""));
+                "value",
+                dashboard::value_text(*kept->value) + (workflow.result_truncated ? "..." : ""));
     }
     for (const auto& wait : workflow.waits)
         waits.emplace_back(
@@ -128,7 +130,8 @@ void show_workflow(const JobWorkflow& workflow, Timestamp now) {
         if (step.failed_attempts > 0)
             text += fmt::format(", failed attempts: {}", step.failed_attempts);
         if (step.state == "pending") text += until(step.deadline);
-        if (step.value) text += "\n" + shortened(value_text(*step.value), max_preview_bytes);
+        if (step.value)
+            text += "\n" + shortened(dashboard::value_text(*step.value), max_preview_bytes);
         steps.emplace_back(step.type, text);
     }
     const auto& graph = workflow.graph;
@@ -149,7 +152,7 @@ void run(const GlobalOptions& globals, const ShowCommand& command) {
     const AdminSession session(globals);
     const auto job = session.admin.show(command.id);
     const auto workflow = session.admin.workflow(command.id);
-    const auto past = read_job_runs(session.admin, command.id, job);
+    const auto past = dashboard::read_job_runs(session.admin, command.id, job);
     const auto result = workflow ? workflow->result : std::nullopt;
     if (!job && !result && past.runs.empty())
         throw std::runtime_error(fmt::format(
@@ -159,7 +162,7 @@ void run(const GlobalOptions& globals, const ShowCommand& command) {
                                : "the history of finished jobs cannot be read: " + past.error));
     const auto final_state = result ? to_string(result->state) : past.final_state();
     if (globals.json) {
-        const AdminJson convert;
+        const dashboard::AdminJson convert;
         auto object = job ? convert.of(*job)
                           : nlohmann::json{
                                 {"id", convert.id(result ? result->id : past.runs.front().job)},

@@ -1,8 +1,8 @@
 // rowq stats: shows the size and age of each queue's backlog.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
+#include "dashboard/admin_json.hpp"
 #include "job_selection.hpp"
 
 #include <fmt/format.h>
@@ -140,7 +140,8 @@ void run(const GlobalOptions& globals, const StatsCommand& command) {
     for (std::optional<TableStats> before;;) {
         auto stats = session.admin.stats({.exact = command.exact});
         if (globals.json) {
-            for (const auto& queue : stats.queues) print_json(AdminJson::of(queue, stats.now));
+            for (const auto& queue : stats.queues)
+                print_json(dashboard::AdminJson::of(queue, stats.now));
         } else {
             print_stats_table(stats, before);
         }

@@ -1,11 +1,11 @@
 // rowq step and rowq job: what the script of a running job asks of its worker.
 #include "commands/commands.hpp"
-#include "exec/call_server.hpp"
 #include "core/foundation/platform/system.hpp"
 #include "core/foundation/platform/threads.hpp"
-#include "parsing.hpp"
+#include "handlers/exec/call_server.hpp"
+#include "handlers/parsing.hpp"
+#include "handlers/result_json.hpp"
 #include "result_output.hpp"
-#include "standard_streams.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -24,6 +24,8 @@
 #include <system_error>
 
 namespace rowq::cli {
+
+namespace resident = handlers::resident;
 
 namespace {
 
@@ -81,18 +83,18 @@ CommandOutput run_step_command(const Words& words) {
 // Returns a connection to the worker, on which `call` has been sent.
 std::unique_ptr<resident::Channel> send_to_worker(Json call) {
     const char* const name = std::getenv(resident::worker_socket_variable);
-    const char* const secret = std::getenv(job_secret_variable);
+    const char* const secret = std::getenv(handlers::job_secret_variable);
     if (name == nullptr || secret == nullptr)
         throw UsageError(fmt::format(
             R"(this works only in a command that "rowq work" runs for a job, and needs its {} and {})",
-            resident::worker_socket_variable, job_secret_variable));
+            resident::worker_socket_variable, handlers::job_secret_variable));
     auto connected = platform::connect_to_local_listener(name);
     if (!connected)
         throw std::system_error(
             errno, std::generic_category(),
             "the job's worker cannot be reached; it must be running, in this network namespace, "
             "and be allowed to use Unix sockets");
-    if (!is_own_peer(connected))
+    if (!handlers::is_own_peer(connected))
         throw std::runtime_error("this command must run as the same user as the job's worker");
     auto channel = std::make_unique<resident::Channel>(std::move(connected), SIZE_MAX);
     call["secret"] = secret;
@@ -132,7 +134,7 @@ JobResult read_job_result(const Json& json) {
         .value = members.bytes("value"),
         .error = members.required_text("error")};
     if (members.flag("has_integer_id"))
-        result.id = parse_number<std::int64_t>(to_string(result.id)).value();
+        result.id = handlers::parse_number<std::int64_t>(to_string(result.id)).value();
     for (int i = 0; i <= static_cast<int>(ResultState::expired); ++i) {
         if (members.text("state") == to_string(ResultState(i))) result.state = ResultState(i);
     }
@@ -149,13 +151,13 @@ std::vector<JobResult> read_job_results(const Json& reply) {
 double parse_progress(std::string_view text) {
     std::optional<double> total = 1;
     if (const auto slash = text.find('/'); slash != std::string_view::npos) {
-        total = parse_number<double>(text.substr(slash + 1));
+        total = handlers::parse_number<double>(text.substr(slash + 1));
         text = text.substr(0, slash);
     } else if (text.ends_with('%')) {
         total = 100;
         text.remove_suffix(1);
     }
-    const auto done = parse_number<double>(text);
+    const auto done = handlers::parse_number<double>(text);
     if (!done || !total || !std::isfinite(*done + *total) || *done < 0 || *done > *total)
         throw UsageError("progress must be between 0 and 1: write 0.25, 25% or 3/12");
     return *total > 0 ? *done / *total : 1;
@@ -169,7 +171,9 @@ struct StepCommand {
 };
 
 Json step_call(const StepCommand& given, const Words& items) {
-    const auto count = [](const std::string& text) { return parse_number<int>(text).value_or(0); };
+    const auto count = [](const std::string& text) {
+        return handlers::parse_number<int>(text).value_or(0);
+    };
     Json call{
         {"type", "step"},
         {"name", checked_name(given.name)},
@@ -241,11 +245,11 @@ CommandOutput output_of_steps(const Words& names, const Json& results, bool as_j
                            failure.required_text("step"), failure.required_text("message"))) +
                        '\n';
         }
-        all.out += !as_json
-                       ? output
-                       : fmt::format(
-                             "{{{},\"status\":{},{}}}\n", bytes_json_member("name", names.at(i)),
-                             status, bytes_json_member("output", output));
+        all.out += !as_json ? output
+                            : fmt::format(
+                                  "{{{},\"status\":{},{}}}\n",
+                                  handlers::bytes_json_member("name", names.at(i)), status,
+                                  handlers::bytes_json_member("output", output));
     }
     return all;
 }
@@ -295,11 +299,13 @@ CommandOutput wait_for(std::string type, const JobCall& given, bool as_json) {
     if (members.has("result"))
         output = result_output(std::array{read_job_result(reply["result"])}, ResultFormat::raw);
     const auto name = members.required_text("name");
-    output.out =
-        !as_json ? name + '\n'
-                 : fmt::format(
-                       "{{{},{},{}}}\n", bytes_json_member("type", members.required_text("winner")),
-                       bytes_json_member("name", name), bytes_json_member("value", value));
+    output.out = !as_json
+                     ? name + '\n'
+                     : fmt::format(
+                           "{{{},{},{}}}\n",
+                           handlers::bytes_json_member("type", members.required_text("winner")),
+                           handlers::bytes_json_member("name", name),
+                           handlers::bytes_json_member("value", value));
     return output;
 }
 

@@ -14,7 +14,9 @@
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
+#include <map>
 #include <memory>
+#include <set>
 
 namespace rowq::cli {
 
@@ -59,6 +61,36 @@ std::string checked_path_prefix(std::string prefix) {
     return prefix;
 }
 
+// The tables that --config names, or only that of --table.
+std::vector<std::string> names_to_serve(const GlobalOptions& globals) {
+    if (globals.config.empty() || globals.table_given) return {globals.table};
+    const auto& config = load_config(globals);
+    std::set<std::string> names;
+    for (const auto& entry : config.tables) names.insert(entry.first);
+    for (const auto& entry : config.routes) names.insert(entry.table);
+    for (const auto& entry : config.subscriptions) names.insert(entry.table);
+    for (const auto& entry : config.relays) names.insert(entry.table);
+    for (const auto& entry : config.limits) names.insert(entry.table);
+    for (const auto& entry : config.schedules) names.insert(entry.table);
+    const bool names_a_default = globals.table != GlobalOptions().table;
+    if (names.empty() || names_a_default) names.insert(globals.table);
+    return {names.begin(), names.end()};
+}
+
+dashboard::TablesToServe tables_to_serve(const GlobalOptions& globals) {
+    std::map<std::string, dashboard::DescribeTable> by_name;
+    for (const auto& name : names_to_serve(globals)) {
+        auto own = globals;
+        own.table = name;
+        // Tables are described concurrently, so they must not share this cache.
+        own.described_tables = std::make_shared<GlobalOptions::Descriptions>();
+        by_name.emplace(name, [own] { return describe(own); });
+    }
+    return {
+        without_file_creation(globals.db), broker_options(globals), std::move(by_name),
+        globals.table};
+}
+
 // Opens the default table, to fail early for a wrong file or table. A server that is down is no
 // reason to fail, and neither is a problem with one of several tables.
 void open_if_reachable(dashboard::ServedTables& tables) try {
@@ -91,7 +123,7 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
             endpoint.address));
 
     limit_writes_after_stop_signal();
-    dashboard::ServedTables tables(globals, command.redaction);
+    dashboard::ServedTables tables(tables_to_serve(globals), command.redaction);
     open_if_reachable(tables);
     const auto& stop_requested = catch_stop_signals();
     dashboard::Dashboard site(tables, options);

@@ -3,8 +3,8 @@
 #include "commands/commands.hpp"
 #include "commands/work_command.hpp"
 #include "core/foundation/platform/memory.hpp"
+#include "handlers/parsing.hpp"
 #include "option_flags.hpp"
-#include "parsing.hpp"
 
 #include <algorithm>
 #include <array>
@@ -139,7 +139,7 @@ void add_resident_options(CLI::App& work, Config::Handler& handler) {
             ->needs("--resident");
     };
     const auto parse_count = +[](std::string_view text) {
-        if (const auto count = parse_number<std::size_t>(text); count > 0U) return *count;
+        if (const auto count = handlers::parse_number<std::size_t>(text); count > 0U) return *count;
         throw Error(ErrorCode::invalid_config, "write a whole number of at least 1");
     };
     add("--processes", "INT", handler.processes, parse_count,

@@ -96,16 +96,17 @@ std::string describe_start(
         options.table = work.table.name();
         if (command.relays && !options.workers) options.workers = 4; // as in relay::subscribe()
     }
-    return resident::describe_start(globals.db, all);
+    return handlers::resident::describe_start(globals.db, all);
 }
 
 int run_broker(
-    Broker& broker, const WorkCommand& command, const Watchdog& watchdog, WorkObserver& observer) {
+    Broker& broker, const WorkCommand& command, const handlers::Watchdog& watchdog,
+    WorkObserver& observer) {
     observer.when_output_fails([&broker] { broker.request_stop(); });
     int status = 0;
     std::atomic<bool> watchdog_died = false;
     {
-        const WatchdogMonitor watch(watchdog, [&] {
+        const handlers::WatchdogMonitor watch(watchdog, [&] {
             watchdog_died = true;
             observer.log(
                 {LogLevel::error,
@@ -168,7 +169,8 @@ std::chrono::milliseconds time_to_kill(const Config& config, const WorkCommand& 
     subscriptions.push_back(command.options);
     for (const auto& subscription : subscriptions) {
         for (const auto& one : all_job_options(subscription)) {
-            const auto limit = one.handler.kill_after.value_or(resident::default_kill_after);
+            const auto limit =
+                one.handler.kill_after.value_or(handlers::resident::default_kill_after);
             if (is_resident(one)) longest = std::max(longest, limit + 5s);
         }
     }
@@ -199,17 +201,17 @@ int serve_queues(const GlobalOptions& globals, const WorkCommand& command) {
     const auto config = process_settings(globals, command);
     const auto endpoint =
         config.listen ? std::optional(listen_endpoint(*config.listen)) : std::nullopt;
-    const Watchdog watchdog; // forks, so it must precede all threads and sockets
+    const handlers::Watchdog watchdog; // forks, so it must precede all threads and sockets
     limit_writes_after_stop_signal();
-    CallServer calls;
+    handlers::CallServer calls;
     const auto metrics = endpoint ? std::make_shared<Metrics>(observer) : nullptr;
     const HandlerContext context{
         globals,
         watchdog,
         calls,
-        config.grace.value_or(resident::default_grace),
+        config.grace.value_or(handlers::resident::default_grace),
         [observer] { return observer->stopping(); },
-        std::make_shared<resident::Settlements>(
+        std::make_shared<handlers::resident::Settlements>(
             metrics ? std::shared_ptr<Observer>(metrics) : observer),
         [observer](LogLevel level, const std::string& text) {
             observer->log({level, text});

@@ -1,7 +1,7 @@
 #include "commands/work_listener.hpp"
 
 #include "connection_options.hpp"
-#include "parsing.hpp"
+#include "handlers/parsing.hpp"
 #include "table_lookup.hpp"
 
 #include <fmt/format.h>
@@ -20,7 +20,7 @@ constexpr std::chrono::seconds backlog_timeout{5};
 
 http::Response probe_response(bool passed, const Health& health) {
     std::vector<std::string> problems;
-    for (const auto& problem : health.problems) problems.push_back(quote_json(problem));
+    for (const auto& problem : health.problems) problems.push_back(handlers::quote_json(problem));
     return {
         .status = passed ? 200 : 503,
         .content_type = "application/json",

@@ -1,8 +1,8 @@
 // The HTTP endpoints of `rowq work --listen`.
 #pragma once
 
+#include "dashboard/http/server.hpp"
 #include "global_options.hpp"
-#include "http/server.hpp"
 
 #include <rowq/broker.hpp>
 #include <rowq/metrics.hpp>

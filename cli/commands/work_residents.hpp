@@ -2,10 +2,12 @@
 #pragma once
 
 #include "commands/work_subscriptions.hpp"
-#include "resident/worker_pools.hpp"
-#include "supervisor/supervisor.hpp"
+#include "handlers/resident/worker_pools.hpp"
+#include "handlers/supervisor/supervisor.hpp"
 
 namespace rowq::cli {
+
+namespace resident = handlers::resident;
 
 class Residents {
 public:

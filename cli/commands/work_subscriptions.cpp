@@ -2,9 +2,9 @@
 
 #include "commands/work_residents.hpp"
 #include "connection_options.hpp"
-#include "exec/shell_handler.hpp"
-#include "post/post_handler.hpp"
-#include "result_output.hpp"
+#include "handlers/exec/shell_handler.hpp"
+#include "handlers/post/post_handler.hpp"
+#include "handlers/result_json.hpp"
 #include "table_lookup.hpp"
 
 #include <rowq/admin.hpp>
@@ -29,8 +29,8 @@ namespace rowq::cli {
 
 namespace {
 
-using resident::without_timeout;
-using JobHandler = std::function<Outcome(const ShellHandler::Payload&, const Delivery&)>;
+using handlers::resident::without_timeout;
+using JobHandler = std::function<Outcome(const handlers::ShellHandler::Payload&, const Delivery&)>;
 
 bool has_handler(const Config::JobOptions& options) {
     return options.handler.exec || options.handler.post;
@@ -156,7 +156,7 @@ Table<void> table_to_read(const WorkSubscription& work) {
 }
 
 // A command that calls rowq must find the same files from its own working directory.
-void pass_on_locations(const GlobalOptions& globals, Command& command) {
+void pass_on_locations(const GlobalOptions& globals, handlers::Command& command) {
     if (globals.config.starts_with("/dev/fd/"))
         return; // it can read neither that file nor its `db`
     if (std::filesystem::is_regular_file(globals.config))
@@ -169,9 +169,9 @@ void pass_on_locations(const GlobalOptions& globals, Command& command) {
         url + globals.db.substr(std::min(globals.db.find('?'), globals.db.size()));
 }
 
-ShellHandler shell_handler(
+handlers::ShellHandler shell_handler(
     const WorkSubscription& work, const Config::JobOptions& options, const HandlerContext& context,
-    std::shared_ptr<resident::JobTable> table) {
+    std::shared_ptr<handlers::resident::JobTable> table) {
     auto command = command_of(options, context.globals);
     command.timeout = options.timeout;
     if (context.globals.log_format == LogFormat::json) command.json_line = LogLine();
@@ -196,7 +196,7 @@ class Endpoints {
 public:
     Endpoints(const Config::Subscription& subscription, const Residents& residents) {
         std::set<EndpointKey> keys;
-        std::set<const resident::Supervisor*> supervisors;
+        std::set<const handlers::resident::Supervisor*> supervisors;
         const auto handlers = all_job_options(subscription);
         for (const auto& one : handlers) {
             keys.insert(endpoint_key(one));
@@ -207,7 +207,7 @@ public:
             keys.size() == 1 && (supervisors.empty() || std::ranges::all_of(handlers, is_resident));
         for (const auto& one : handlers) try {
                 if (!one.handler.exec && !all_.contains(endpoint_key(one)))
-                    all_[endpoint_key(one)] = std::make_shared<post::Reachability>(
+                    all_[endpoint_key(one)] = std::make_shared<handlers::post::Reachability>(
                         one.handler.post.value(), one.handler.ca_file, stops_claims_);
             } catch (const UsageError& error) {
                 reject_options(one, error.what());
@@ -216,7 +216,7 @@ public:
             problems_.emplace_back([one = endpoint] { return one->problem(); });
     }
 
-    [[nodiscard]] const std::shared_ptr<post::Reachability>& of(
+    [[nodiscard]] const std::shared_ptr<handlers::post::Reachability>& of(
         const Config::JobOptions& options) const {
         return all_.at(endpoint_key(options));
     }
@@ -242,24 +242,25 @@ public:
     }
 
 private:
-    std::map<EndpointKey, std::shared_ptr<post::Reachability>> all_;
+    std::map<EndpointKey, std::shared_ptr<handlers::post::Reachability>> all_;
     std::vector<std::function<std::string()>> problems_;
     bool stops_claims_ = false;
 };
 
 JobHandler command_or_endpoint(
     const WorkSubscription& work, const Config::JobOptions& options, const HandlerContext& context,
-    const Endpoints& endpoints, const std::shared_ptr<resident::JobTable>& table) try {
+    const Endpoints& endpoints, const std::shared_ptr<handlers::resident::JobTable>& table) try {
     if (options.handler.exec)
         return [shell = shell_handler(work, options, context, table)](
                    const auto& payload, const auto& job) { return shell.run(payload, job); };
-    const auto endpoint = std::make_shared<post::PostHandler>(post::PostHandler::Config{
-        .options = options.handler,
-        .table = std::string(work.table.name()),
-        .timeout = options.timeout,
-        .grace = context.grace,
-        .is_stopping = context.is_stopping,
-        .reachability = endpoints.of(options)});
+    const auto endpoint =
+        std::make_shared<handlers::post::PostHandler>(handlers::post::PostHandler::Config{
+            .options = options.handler,
+            .table = std::string(work.table.name()),
+            .timeout = options.timeout,
+            .grace = context.grace,
+            .is_stopping = context.is_stopping,
+            .reachability = endpoints.of(options)});
     return [endpoint](const auto& payload, const auto& job) {
         return endpoint->run(payload ? *payload : std::string_view(), job);
     };
@@ -269,15 +270,15 @@ JobHandler command_or_endpoint(
 
 JobHandler job_handler(
     const WorkSubscription& work, const Config::JobOptions& options, const HandlerContext& context,
-    const Endpoints& endpoints, const std::shared_ptr<resident::JobTable>& table) {
+    const Endpoints& endpoints, const std::shared_ptr<handlers::resident::JobTable>& table) {
     auto handler = command_or_endpoint(work, options, context, endpoints, table);
     if (!options.handler.with_parents) return handler;
     return [handler, is_row = work.options.row_json](
-               const ShellHandler::Payload& payload, const Delivery& job) {
+               const handlers::ShellHandler::Payload& payload, const Delivery& job) {
         const auto own = !payload ? R"("payload":null)"
                          : is_row ? R"("row":)" + *payload
-                                  : bytes_json_member("payload", *payload);
-        return handler(fmt::format("{{{},{}}}", own, parents_json_member(job)), job);
+                                  : handlers::bytes_json_member("payload", *payload);
+        return handler(fmt::format("{{{},{}}}", own, handlers::parents_json_member(job)), job);
     };
 }
 
@@ -315,8 +316,8 @@ void check_job_options(const WorkSubscription& work, const Config::JobOptions& o
             options.location.empty() ? "--dead-letter" : "dead_letter"));
 }
 
-Command command_of(const Config::JobOptions& options, const GlobalOptions& globals) {
-    Command command;
+handlers::Command command_of(const Config::JobOptions& options, const GlobalOptions& globals) {
+    handlers::Command command;
     command.shell_text = options.handler.exec.value();
     command.cwd = options.handler.cwd;
     command.stdout_to_stderr = globals.json;
@@ -360,7 +361,7 @@ Subscription add_subscription(
     for (const auto& one : all_job_options(options)) check_job_options(work, one);
     if (!work.table.has(Role::payload)) options.row_json = true;
     const Endpoints endpoints(options, residents);
-    const auto jobs = std::make_shared<resident::JobTable>(broker, work.table);
+    const auto jobs = std::make_shared<handlers::resident::JobTable>(broker, work.table);
     const auto handler_of = [&](const Config::JobOptions& one,
                                 const std::string& kind) -> JobHandler {
         if (!is_resident(one)) return job_handler(work, one, context, endpoints, jobs);
@@ -375,11 +376,11 @@ Subscription add_subscription(
     };
     if (options.batch) {
         const auto run_batch = [shell = shell_handler(work, options, context, jobs)](
-                                   std::span<const ShellHandler::Payload> payloads,
+                                   std::span<const handlers::ShellHandler::Payload> payloads,
                                    std::span<const Delivery> deliveries) {
             return shell.run_batch(payloads, deliveries);
         };
-        return subscribe(run_batch, Utf8Text{});
+        return subscribe(run_batch, handlers::Utf8Text{});
     }
     if (options.kinds.empty()) return subscribe(handler_of(options, ""), nullptr);
     Kinds kinds;

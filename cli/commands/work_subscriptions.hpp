@@ -2,9 +2,9 @@
 #pragma once
 
 #include "commands/work_command.hpp"
-#include "exec/call_server.hpp"
-#include "exec/watchdog.hpp"
-#include "resident/settlements.hpp"
+#include "handlers/exec/call_server.hpp"
+#include "handlers/exec/watchdog.hpp"
+#include "handlers/resident/settlements.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -22,11 +22,11 @@ struct WorkSubscription {
 // What all handlers of the process share.
 struct HandlerContext {
     const GlobalOptions& globals;
-    const Watchdog& watchdog;
-    CallServer& calls;
+    const handlers::Watchdog& watchdog;
+    handlers::CallServer& calls;
     std::chrono::milliseconds grace;
     std::function<bool()> is_stopping;
-    std::shared_ptr<resident::Settlements> settlements;
+    std::shared_ptr<handlers::resident::Settlements> settlements;
     std::function<void(LogLevel, const std::string&)> log;
 };
 
@@ -41,7 +41,8 @@ class Residents;
 // Throws if the handler does not fit its subscription.
 void check_job_options(const WorkSubscription& work, const Config::JobOptions& options);
 // Returns what all runs of a handler's command have in common.
-[[nodiscard]] Command command_of(const Config::JobOptions& options, const GlobalOptions& globals);
+[[nodiscard]] handlers::Command command_of(
+    const Config::JobOptions& options, const GlobalOptions& globals);
 
 // Throws an error about the command line, or about the entry of the file that has these options.
 [[noreturn]] void reject_options(const Config::JobOptions& options, const std::string& problem);

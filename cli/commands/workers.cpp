@@ -1,7 +1,7 @@
 // rowq workers: lists the live processes that consume a table, from their heartbeats.
-#include "admin_json.hpp"
 #include "admin_session.hpp"
 #include "commands/commands.hpp"
+#include "dashboard/admin_json.hpp"
 
 #include <rowq/error.hpp>
 #include <rowq/internal/text.hpp>
@@ -113,7 +113,7 @@ void run_workers(const GlobalOptions& globals) {
     const AdminSession session(globals);
     const auto workers = session.admin.workers();
     if (globals.json) {
-        for (const auto& worker : workers) print_json(AdminJson().of(worker));
+        for (const auto& worker : workers) print_json(dashboard::AdminJson().of(worker));
         return flush_output();
     }
     const auto info = info_if_readable(session.admin, workers);

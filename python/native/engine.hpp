@@ -1,7 +1,7 @@
 // What a Python App needs of rowq. Knows nothing of Python, so it may run without the GIL.
 #pragma once
 
-#include "resident/settlements.hpp"
+#include "handlers/resident/settlements.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/config.hpp>
@@ -91,8 +91,8 @@ public:
     [[nodiscard]] std::optional<Timestamp> end_of_next_delay(Timestamp now) const;
 
     const std::shared_ptr<LogBuffer> log = std::make_shared<LogBuffer>();
-    const std::shared_ptr<cli::resident::Settlements> settlements =
-        std::make_shared<cli::resident::Settlements>(log);
+    const std::shared_ptr<handlers::resident::Settlements> settlements =
+        std::make_shared<handlers::resident::Settlements>(log);
 
 private:
     struct Clients {

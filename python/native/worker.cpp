@@ -1,7 +1,7 @@
 #include "worker.hpp"
 
 #include "core/foundation/platform/threads.hpp"
-#include "resident/worker_pools.hpp"
+#include "handlers/resident/worker_pools.hpp"
 
 #include <rowq/internal/background.hpp>
 #include <rowq/internal/worker_limit.hpp>
@@ -15,7 +15,7 @@
 namespace rowq::python {
 
 using namespace std::chrono_literals;
-namespace resident = cli::resident;
+namespace resident = handlers::resident;
 
 namespace {
 

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "engine.hpp"
-#include "resident/workers.hpp"
+#include "handlers/resident/workers.hpp"
 
 namespace rowq::python {
 
@@ -34,19 +34,19 @@ public:
 
 private:
     void subscribe(
-        const Config::Subscription& entry, const std::shared_ptr<cli::resident::ClaimLimit>& limit,
-        bool drains);
+        const Config::Subscription& entry,
+        const std::shared_ptr<handlers::resident::ClaimLimit>& limit, bool drains);
     void wait_while_suspended();
 
     const std::shared_ptr<Engine> engine_;
     const std::string start_line_;
     const std::shared_ptr<std::atomic<bool>> is_stopping_ = std::make_shared<std::atomic<bool>>();
-    const std::shared_ptr<cli::resident::Workers> workers_;
+    const std::shared_ptr<handlers::resident::Workers> workers_;
 
     std::mutex mutex_; // guards what follows
     std::condition_variable resumed_;
     bool is_suspended_ = false;
-    std::vector<std::shared_ptr<cli::resident::Worker>> connections_;
+    std::vector<std::shared_ptr<handlers::resident::Worker>> connections_;
 
     const std::shared_ptr<Broker> broker_;
 };

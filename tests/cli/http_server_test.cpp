@@ -1,6 +1,6 @@
 // Tests the HTTP server behind `rowq ui` and `rowq work --listen`, in this process.
 #include "cli/http_client.hpp"
-#include "http/server.hpp"
+#include "dashboard/http/server.hpp"
 #include "support/eventually.hpp"
 
 #include <gtest/gtest.h>
@@ -20,9 +20,9 @@ protected:
         server.reset();
     }
 
-    void restart(const cli::http::Limits& limits) {
+    void restart(const http::Limits& limits) {
         server.emplace(
-            cli::http::Endpoint(), [this](const auto& request) { return echo(request); }, limits);
+            http::Endpoint(), [this](const auto& request) { return echo(request); }, limits);
         port = server->endpoint().port;
     }
     static std::string get(const std::string& target) {
@@ -35,10 +35,10 @@ protected:
     std::atomic<bool> blocking = true;
     std::atomic<int> blocked = 0;
     std::uint16_t port = 0;
-    std::optional<cli::http::Server> server;
+    std::optional<http::Server> server;
 
 private:
-    cli::http::Response echo(const cli::http::Request& request) {
+    http::Response echo(const http::Request& request) {
         if (request.path == "/throw") throw std::runtime_error("secret");
         if (request.path == "/block") {
             ++blocked;
@@ -139,7 +139,7 @@ TEST_F(HttpServer, stops_with_open_connections) {
 }
 
 TEST_F(HttpServer, resolves_addresses) {
-    using cli::http::Endpoint;
+    using http::Endpoint;
     EXPECT_EQ(Endpoint::resolve("localhost:80").to_string(), "127.0.0.1:80");
     EXPECT_EQ(Endpoint::resolve("[0::1]:0").to_string(), "[::1]:0");
     for (const auto* text : {"localhost:1", "127.1.2.3:1", "[::1]:1"})
@@ -148,7 +148,7 @@ TEST_F(HttpServer, resolves_addresses) {
         EXPECT_FALSE(Endpoint::resolve(text).is_loopback()) << text;
     for (const auto* text : {"", "80", "a:", "a:-1", "a:65536", "::1:80", "[::1]", "[]:1"})
         EXPECT_THROW(static_cast<void>(Endpoint::resolve(text)), std::invalid_argument) << text;
-    EXPECT_THROW(cli::http::Server({"127.0.0.1", port}, {}), std::system_error) << "in use";
+    EXPECT_THROW(http::Server({"127.0.0.1", port}, {}), std::system_error) << "in use";
 }
 
 }} // namespace rowq::test

@@ -1,12 +1,12 @@
 // rowq work --post against real servers, and its rules without I/O.
 #include "cli/http_client.hpp"
 #include "cli/program_fixture.hpp"
-#include "global_options.hpp"
-#include "http/server.hpp"
-#include "post/header_fields.hpp"
-#include "post/reachability.hpp"
-#include "post/response_rules.hpp"
-#include "post/signing.hpp"
+#include "dashboard/http/server.hpp"
+#include "handlers/post/header_fields.hpp"
+#include "handlers/post/reachability.hpp"
+#include "handlers/post/response_rules.hpp"
+#include "handlers/post/signing.hpp"
+#include "handlers/usage_error.hpp"
 #include "support/gate.hpp"
 #include "support/paths.hpp"
 
@@ -20,26 +20,29 @@ using namespace std::chrono_literals;
 constexpr const char* webhook_secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
 TEST(PostRules, classify_statuses) {
-    using cli::post::StatusClass;
+    using handlers::post::StatusClass;
     const auto retried =
-        cli::post::parse_statuses(cli::post::default_retry_statuses, 300, 599).value();
+        handlers::post::parse_statuses(handlers::post::default_retry_statuses, 300, 599).value();
     const auto successful =
-        cli::post::parse_statuses(cli::post::default_success_statuses, 200, 299).value();
+        handlers::post::parse_statuses(handlers::post::default_success_statuses, 200, 299).value();
     for (const long status : {200, 204, 299})
-        EXPECT_EQ(cli::post::classify_status(status, successful, retried), StatusClass::delivered);
+        EXPECT_EQ(
+            handlers::post::classify_status(status, successful, retried), StatusClass::delivered);
     for (const long status : {408, 409, 429, 500, 599})
-        EXPECT_EQ(cli::post::classify_status(status, successful, retried), StatusClass::try_again);
+        EXPECT_EQ(
+            handlers::post::classify_status(status, successful, retried), StatusClass::try_again);
     for (const long status : {300, 307, 400, 401, 404, 499, 600})
-        EXPECT_EQ(cli::post::classify_status(status, successful, retried), StatusClass::rejected);
+        EXPECT_EQ(
+            handlers::post::classify_status(status, successful, retried), StatusClass::rejected);
     for (const char* list : {"", "200", "2xx", "600", "409,", "4x9", "4090", "-40", "xxx"})
-        EXPECT_FALSE(cli::post::parse_statuses(list, 300, 599)) << list;
-    EXPECT_EQ(cli::post::classify_status(200, {204}, retried), StatusClass::try_again);
+        EXPECT_FALSE(handlers::post::parse_statuses(list, 300, 599)) << list;
+    EXPECT_EQ(handlers::post::classify_status(200, {204}, retried), StatusClass::try_again);
 }
 
 TEST(PostRules, parse_and_bound_retry_after) {
     const auto delay = [](const char* value) {
         const std::chrono::sys_seconds now{784'111'717s}; // 1994-11-06 08:48:37
-        return cli::post::parse_retry_after(value, now).value_or(-1s).count();
+        return handlers::post::parse_retry_after(value, now).value_or(-1s).count();
     };
     EXPECT_EQ(delay("120"), 120);
     for (const char* date :
@@ -56,20 +59,20 @@ TEST(PostRules, parse_and_bound_retry_after) {
 TEST(PostRules, encode_stored_text_and_check_given_headers) {
     using namespace std::string_literals;
     EXPECT_EQ(
-        cli::post::encode_field_value(" a b\r\n\0%\xc3\xa4 "s), "%20a b%0D%0A%00%25%C3%A4%20");
+        handlers::post::encode_field_value(" a b\r\n\0%\xc3\xa4 "s), "%20a b%0D%0A%00%25%C3%A4%20");
     const auto common = [](const std::string& line) {
-        return cli::post::common_headers({&line, 1});
+        return handlers::post::common_headers({&line, 1});
     };
     for (const char* line :
          {"", "A", "A:", ": b", "A b: c", "A: b\r\nC: d", "Rowq-Id: 1", "CONTENT-LENGTH: 1"})
-        EXPECT_THROW(common(line), cli::UsageError) << line;
+        EXPECT_THROW(common(line), handlers::UsageError) << line;
     EXPECT_EQ(std::ranges::count(common("content-type: a/b"), "Content-Type: application/json"), 0);
 }
 
 TEST(PostRules, sign_like_the_reference_implementation) {
     const std::string expected = "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=";
     const auto sign = [](const std::string& secrets) {
-        return cli::post::Signer(secrets).sign(
+        return handlers::post::Signer(secrets).sign(
             "msg_p5jXN8AQM9LWM0D4loKWxJek", 1'614'265'330, R"({"test": 2432232314})");
     };
     EXPECT_EQ(sign(webhook_secret), expected);
@@ -79,17 +82,18 @@ TEST(PostRules, sign_like_the_reference_implementation) {
     for (const char* bad :
          {" ", "whsec_", "c2hvcnQ=", "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLa!w",
           "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSwA"})
-        EXPECT_THROW(sign(bad), cli::UsageError) << bad;
+        EXPECT_THROW(sign(bad), handlers::UsageError) << bad;
 }
 
 TEST(PostRules, keep_idempotency_keys_the_same_across_versions) {
-    EXPECT_EQ(cli::post::idempotency_key({"ab", "c"}), "430fb1b4ac43316eca81fab27a1930ab");
-    EXPECT_NE(cli::post::idempotency_key({"ab", "c"}), cli::post::idempotency_key({"a", "bc"}));
+    EXPECT_EQ(handlers::post::idempotency_key({"ab", "c"}), "430fb1b4ac43316eca81fab27a1930ab");
+    EXPECT_NE(
+        handlers::post::idempotency_key({"ab", "c"}), handlers::post::idempotency_key({"a", "bc"}));
 }
 
 TEST(PostRules, spread_the_returns_of_waiting_jobs) {
-    const auto start = cli::post::ReturnPacer::Time() + 1h;
-    cli::post::ReturnPacer pacer;
+    const auto start = handlers::post::ReturnPacer::Time() + 1h;
+    handlers::post::ReturnPacer pacer;
     EXPECT_EQ(pacer.next_delay(start, start), 1s);
     EXPECT_EQ(pacer.next_delay(start, start), 1'020ms);
     EXPECT_EQ(pacer.next_delay(start, start + 1min), 30s);
@@ -110,7 +114,7 @@ protected:
     void push(const std::string& arguments) const {
         ASSERT_EQ(run("rowq push --quiet " + arguments).status, 0);
     }
-    [[nodiscard]] std::vector<cli::http::Request> requests() const {
+    [[nodiscard]] std::vector<http::Request> requests() const {
         const std::lock_guard lock(mutex_);
         return requests_;
     }
@@ -161,7 +165,7 @@ protected:
 
 private:
     // Escapes slashes, as some JSON encoders do.
-    static std::string echo_of(const cli::http::Request& request) {
+    static std::string echo_of(const http::Request& request) {
         std::string text =
             "bad request " + request.path + " " + request.parameter("key").value_or("");
         for (const char* name : {"authorization", "x-token", "webhook-signature"})
@@ -171,7 +175,7 @@ private:
         return text;
     }
 
-    cli::http::Response respond(const cli::http::Request& request) {
+    http::Response respond(const http::Request& request) {
         {
             const std::lock_guard lock(mutex_);
             requests_.push_back(request);
@@ -189,9 +193,8 @@ private:
     }
 
     mutable std::mutex mutex_;
-    std::vector<cli::http::Request> requests_;
-    cli::http::Server server_{
-        {}, [this](const cli::http::Request& request) { return respond(request); }};
+    std::vector<http::Request> requests_;
+    http::Server server_{{}, [this](const http::Request& request) { return respond(request); }};
 };
 using PostingOnce = Posting;
 
@@ -236,7 +239,7 @@ TEST_P(PostingOnce, sends_metadata_and_a_signature_but_no_injected_header) {
     EXPECT_EQ(request.method + " " + request.body, "POST {\"a\": 1}");
     const auto id = request.header("idempotency-key").value_or("");
     const auto timestamp = std::stoll(request.header("webhook-timestamp").value_or(""));
-    for (const auto& [name, value] : cli::http::Fields{
+    for (const auto& [name, value] : http::Fields{
              {"rowq-id", "1"},
              {"rowq-attempt", "1"},
              {"rowq-kind", "paid"},
@@ -248,7 +251,7 @@ TEST_P(PostingOnce, sends_metadata_and_a_signature_but_no_injected_header) {
              {"x-two", "2, 3"},
              {"webhook-id", id},
              {"webhook-signature",
-              cli::post::Signer(webhook_secret).sign(id, timestamp, request.body)}})
+              handlers::post::Signer(webhook_secret).sign(id, timestamp, request.body)}})
         EXPECT_EQ(request.header(name).value_or("(missing)"), value) << name;
     EXPECT_FALSE(request.header("evil"));
     EXPECT_TRUE(has(request.header("rowq-headers").value_or(""), R"("type":"Paid")"));

@@ -1,6 +1,6 @@
 // Results, dependencies and steps of commands and endpoints.
 #include "cli/program_fixture.hpp"
-#include "http/server.hpp"
+#include "dashboard/http/server.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -153,10 +153,10 @@ TEST_P(ScriptWorkflows, have_results_and_parents_in_batches_and_endpoints) {
     expect_exit(0, "rowq push --result x && " + batches + "'seq 2'", "2 lines for 1 jobs");
     expect_exit(0, "rowq push x && " + batches + "'rowq job sleep a 1s; true'", "with --batch");
 
-    const cli::http::Server server({}, [](const cli::http::Request& request) {
+    const http::Server server({}, [](const http::Request& request) {
         const auto body = nlohmann::json::parse(request.body);
         const auto size = std::stoul(body.at("payload").get<std::string>());
-        return cli::http::Response{.body = size > 0 ? std::string(size, '\xff') : request.body};
+        return http::Response{.body = size > 0 ? std::string(size, '\xff') : request.body};
     });
     const auto worker = start(
         "exec env no_proxy='*' " +

@@ -91,7 +91,7 @@ class Files(unittest.TestCase):
     def test_the_source_distribution_has_what_a_build_reads(self):
         (sdist,) = (file for file in DIST.glob("*.tar.gz") if "linux" not in file.name)
         needed = run("git", "ls-files", "CMakeLists.txt", "LICENSE", "README.md", "pyproject.toml",
-                     "cli", "cmake", "include", "python", "relay", "src", cwd=ROOT).stdout.splitlines()
+                     "cli", "cmake", "dashboard", "include", "python", "relay", "src", cwd=ROOT).stdout.splitlines()
         self.assertEqual([name for name in needed if not (contents(sdist) / name).exists()], [])
 
 

@@ -1,7 +1,7 @@
 // Messages of resident processes: any bytes give a message or a typed error, however reads split them.
 #include "fuzz.hpp"
-#include "resident/dispatcher.hpp"
-#include "resident/worker.hpp"
+#include "handlers/resident/dispatcher.hpp"
+#include "handlers/resident/worker.hpp"
 
 #include <sys/socket.h>
 
@@ -11,7 +11,7 @@ namespace rowq::test {
 
 namespace {
 
-using namespace cli::resident;
+using namespace handlers::resident;
 
 void read_members(const Json& message) {
     const Members members(message);

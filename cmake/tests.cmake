@@ -132,6 +132,8 @@ if(TARGET rowq_cli)
     add_dependencies(rowq_cli_tests rowq_cli ${helpers})
     add_test(NAME cli.option_names
         COMMAND ${PROJECT_SOURCE_DIR}/tests/cli/option_names.py $<TARGET_FILE:rowq_cli>)
+    add_test(NAME cli.push_options
+        COMMAND ${PROJECT_SOURCE_DIR}/tests/cli/push_options.py $<TARGET_FILE:rowq_cli>)
     add_test(NAME cli.interfaces
         COMMAND ${PROJECT_SOURCE_DIR}/tests/interfaces/check $<TARGET_FILE:rowq_cli>)
     foreach(subject Protocol Stopping Replacement Claims ClaimsWithRowLocks ClaimsWithAdvisoryLocks

@@ -7,6 +7,7 @@ set(rowq_version ${PROJECT_VERSION}-rc.1)
 option(ROWQ_POSTGRES "Build the PostgreSQL driver" ON)
 option(ROWQ_MYSQL "Build the MySQL and MariaDB driver" ON)
 option(ROWQ_SQLITE "Build the SQLite driver" ON)
+option(ROWQ_FEATURES "Build rowq::rowq, which needs toml++ and cctz; if off, build only rowq::core" ON)
 option(ROWQ_METRICS "Build rowq::metrics, which needs prometheus-cpp" ON)
 option(ROWQ_RELAY "Build rowq::relay" ON)
 option(ROWQ_NATS "Build rowq::relay_nats, which needs libnats" ON)
@@ -23,13 +24,19 @@ option(ROWQ_LARGE_UNITS "In a unity build, use few large translation units" ON)
 option(ROWQ_OPTIMIZE_CLI "Optimise the CLI as much as the library" ON)
 set(ROWQ_SANITIZE "" CACHE STRING "Sanitizers to build with, as -fsanitize= takes them")
 
+if(NOT ROWQ_FEATURES)   # all of these need rowq::rowq
+    foreach(part METRICS RELAY CLI TESTS EXAMPLES)
+        set(ROWQ_${part} OFF)
+    endforeach()
+endif()
+
 include(GNUInstallDirs)
 include(cmake/compiler.cmake)       # language level, warnings, sanitizers, ccache
 include(cmake/dependencies.cmake)   # client libraries and header-only packages
 include(cmake/library.cmake)
 include(cmake/metrics.cmake)
 include(cmake/relay.cmake)
-include(cmake/public_targets.cmake) # rowq::rowq and its components, static or shared
+include(cmake/public_targets.cmake) # rowq::core, rowq::rowq and its components, static or shared
 
 if(ROWQ_CLI)
     include(cmake/handlers.cmake)

@@ -53,17 +53,17 @@ demo-ui:  ## show the dashboard with live traffic on SQLite, until Ctrl-C
 	@tools/build $(demo_preset)
 	@ROWQ=build/$(demo_preset)/bin/rowq tools/demo-ui
 
-test:  ## build, start the servers and run the fast tests on all databases
+test:  ## build, start the servers and run the fast tests on all databases; PART=cron only those of one part
 	@tools/setup test
-	@tools/build quick
-	@ROWQ_TORTURE=4 $(call run,quick,fast)
+	@tools/build quick $(if $(PART),tests_$(PART))
+	@ROWQ_TORTURE=4 $(call run,quick,fast $(if $(PART),--part $(PART)))
 
 coverage:  ## report the lines and branches that the tests of `make test` reach; TIER=all runs every cell
 	@tools/setup coverage
 	@tools/build coverage
 	@ROWQ_TORTURE=4 tools/coverage $(call run,coverage,$(or $(TIER),fast))
 
-check:  ## static checks, then the core tests under ASan, UBSan and TSan
+check:  ## static checks, then the tests of threads and lifetimes under ASan, UBSan and TSan
 	@tools/setup check
 	@tools/stages check-static check-tidy check-asan check-tsan
 

@@ -13,7 +13,7 @@ add_library(rowq_cli_core STATIC ${rowq_cli_sources})
 rowq_target(rowq_cli_core)
 rowq_unity_by_folder(rowq_cli_core ${PROJECT_SOURCE_DIR}/cli)
 rowq_define_drivers(rowq_cli_core)
-# Of src/, the CLI may include only foundation/platform and handlers.
+# Of src/, the CLI may include only core/foundation/platform and handlers.
 target_include_directories(rowq_cli_core PUBLIC ${PROJECT_SOURCE_DIR}/cli ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(rowq_cli_core
     PUBLIC rowq fmt::fmt Threads::Threads rowq_metrics rowq_dashboard rowq_handlers rowq_post_handler

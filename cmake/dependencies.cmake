@@ -61,6 +61,10 @@ if(TARGET nlohmann_json AND NOT TARGET nlohmann_json::nlohmann_json)   # a vendo
 endif()
 rowq_need(nlohmann_json nlohmann_json::nlohmann_json nlohmann-json3-dev)
 rowq_need(fmt fmt::fmt libfmt-dev)
+
+if(NOT ROWQ_FEATURES)
+    return()
+endif()
 rowq_need(tomlplusplus tomlplusplus::tomlplusplus libtomlplusplus-dev)
 include(${CMAKE_CURRENT_LIST_DIR}/cctz.cmake)
 rowq_find_target(rowq_cctz cctz::cctz rowq::cctz)

@@ -15,7 +15,13 @@ function(rowq_example source)   # rowq_example(source libraries..)
     target_compile_options(rowq_example_${name} PRIVATE -O0 -g0)
     set_target_properties(rowq_example_${name} PROPERTIES
         OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/examples)
-    target_link_libraries(rowq_example_${name} PRIVATE rowq::rowq Threads::Threads ${ARGN})
+    set(library rowq::rowq)
+    if(name STREQUAL "existing_table")   # shows that the core is enough for a table of your own
+        set(library rowq::core)
+        add_test(NAME example.has_only_the_core
+            COMMAND ${PROJECT_SOURCE_DIR}/tests/package/has_only_the_core $<TARGET_FILE:rowq_example_${name}>)
+    endif()
+    target_link_libraries(rowq_example_${name} PRIVATE ${library} Threads::Threads ${ARGN})
     cmake_path(REPLACE_EXTENSION source LAST_ONLY sh OUTPUT_VARIABLE script)
     if(NOT EXISTS ${script})
         set(script "")

@@ -28,7 +28,9 @@ function(rowq_install_pkg_config pc_name pc_description pc_requires pc_libs)
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
 endfunction()
 
-rowq_install_library(${rowq_public_rowq} rowqTargets)
+foreach(name ${rowq_libraries})
+    rowq_install_library(${rowq_public_${name}} rowq_${name}Targets)
+endforeach()
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/ TYPE INCLUDE COMPONENT development)
 
 configure_package_config_file(${PROJECT_SOURCE_DIR}/cmake/rowqConfig.cmake.in
@@ -41,18 +43,26 @@ install(FILES ${PROJECT_BINARY_DIR}/rowqConfig.cmake ${PROJECT_BINARY_DIR}/rowqC
 # Only one kind of library is installed. If it is static, every program must link its dependencies,
 # so they are not private: `pkg-config --libs` works without `--static`.
 set(rowq_requires nlohmann_json)
-set(rowq_libs -lrowq)
+set(rowq_libs "")
 if(NOT BUILD_SHARED_LIBS)
-    list(APPEND rowq_requires fmt tomlplusplus ${rowq_driver_modules})
-    cmake_path(GET ROWQ_CCTZ PARENT_PATH rowq_cctz_dir)
-    list(APPEND rowq_libs -L${rowq_cctz_dir} -lcctz -pthread)
+    list(APPEND rowq_requires fmt ${rowq_driver_modules})
+    list(APPEND rowq_libs -pthread)
     if(CMAKE_DL_LIBS)
         list(APPEND rowq_libs -l${CMAKE_DL_LIBS})
     endif()
-    install(FILES ${PROJECT_SOURCE_DIR}/cmake/cctz.cmake
-        DESTINATION ${rowq_config_dir} COMPONENT development)
 endif()
-rowq_install_pkg_config(rowq "${PROJECT_DESCRIPTION}" "${rowq_requires}" "${rowq_libs}")
+rowq_install_pkg_config(rowq-core "${PROJECT_DESCRIPTION}, without the optional features"
+    "${rowq_requires}" "-lrowq_core;${rowq_libs}")
+if(ROWQ_FEATURES)
+    if(NOT BUILD_SHARED_LIBS)
+        list(APPEND rowq_requires tomlplusplus)
+        cmake_path(GET ROWQ_CCTZ PARENT_PATH rowq_cctz_dir)
+        list(PREPEND rowq_libs -L${rowq_cctz_dir} -lcctz)
+        install(FILES ${PROJECT_SOURCE_DIR}/cmake/cctz.cmake
+            DESTINATION ${rowq_config_dir} COMPONENT development)
+    endif()
+    rowq_install_pkg_config(rowq "${PROJECT_DESCRIPTION}" "${rowq_requires}" "-lrowq;${rowq_libs}")
+endif()
 
 # Each component is exported separately, so that other users do not need its dependencies.
 foreach(name ${rowq_components})

@@ -1,4 +1,4 @@
-# Defines rowq::rowq and its optional components, the targets that other projects link.
+# Defines rowq::core, rowq::rowq and its optional components, the targets that other projects link.
 #
 # The static libraries are always built, because the CLI and the tests call internal functions.
 # With BUILD_SHARED_LIBS, the same object files are also linked into shared libraries.
@@ -13,6 +13,9 @@ function(rowq_public_target name static)
             CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
         add_library(${target} SHARED $<TARGET_OBJECTS:${static}>)
         add_dependencies(${target} ${static})
+        if(name MATCHES "^(core|rowq)$")
+            target_sources(${target} PRIVATE $<TARGET_OBJECTS:rowq_core_objects>)
+        endif()
         # Any release may change the ABI (docs/reference/compatibility.md), so each has its own
         # SONAME.
         set_target_properties(${target} PROPERTIES OUTPUT_NAME ${static} VERSION ${rowq_version}
@@ -33,13 +36,30 @@ function(rowq_public_target name static)
     set(rowq_public_${name} ${target} PARENT_SCOPE)
 endfunction()
 
-rowq_public_target(rowq rowq)
-if(BUILD_SHARED_LIBS)
-    get_target_property(rowq_includes rowq INTERFACE_INCLUDE_DIRECTORIES)
-    target_include_directories(rowq_shared INTERFACE ${rowq_includes})
-    target_compile_features(rowq_shared INTERFACE cxx_std_20)
-    target_link_libraries(rowq_shared INTERFACE nlohmann_json::nlohmann_json)
+set(rowq_libraries core)
+rowq_public_target(core rowq_core)
+if(ROWQ_FEATURES)
+    list(APPEND rowq_libraries rowq)
+    rowq_public_target(rowq rowq)
 endif()
+if(BUILD_SHARED_LIBS)
+    set_target_properties(rowq_core_objects PROPERTIES
+        CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
+endif()
+foreach(name ${rowq_libraries})
+    set(target ${rowq_public_${name}})
+    # The two libraries define the same functions. CMake refuses a target that links both, even indirectly,
+    # because they disagree on this property.
+    set_target_properties(${target} PROPERTIES
+        COMPATIBLE_INTERFACE_STRING LINK_ONLY_ONE_OF_ROWQ_AND_CORE
+        INTERFACE_LINK_ONLY_ONE_OF_ROWQ_AND_CORE rowq::${name})
+    if(BUILD_SHARED_LIBS)
+        get_target_property(rowq_includes rowq_core INTERFACE_INCLUDE_DIRECTORIES)
+        target_include_directories(${target} INTERFACE ${rowq_includes})
+        target_compile_features(${target} INTERFACE cxx_std_20)
+        target_link_libraries(${target} INTERFACE nlohmann_json::nlohmann_json)
+    endif()
+endforeach()
 
 set(rowq_components ${rowq_relays})
 if(ROWQ_METRICS)

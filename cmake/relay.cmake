@@ -11,7 +11,7 @@ endif()
 macro(rowq_relay_library name option)   # rowq_relay_library(NAME OPTION SOURCE..)
     add_library(rowq_${name} STATIC ${ARGN})
     rowq_library(rowq_${name})
-    target_include_directories(rowq_${name} PRIVATE ${PROJECT_SOURCE_DIR}/src)   # for foundation/platform
+    target_include_directories(rowq_${name} PRIVATE ${PROJECT_SOURCE_DIR}/src)   # for core/foundation/platform
     target_link_libraries(rowq_${name} PRIVATE fmt::fmt Threads::Threads)
     target_link_libraries(rowq_all_relays INTERFACE rowq_${name})
     target_compile_definitions(rowq_all_relays INTERFACE ROWQ_WITH_${option}=1)

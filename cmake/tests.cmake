@@ -8,7 +8,7 @@ set(ROWQ_TEST_BIN_DIR ${PROJECT_BINARY_DIR}/tests/bin)
 
 # Include paths and driver definitions for all test sources.
 add_library(rowq_test_common INTERFACE)
-target_link_libraries(rowq_test_common INTERFACE $<TARGET_NAME_IF_EXISTS:rowq_relay> rowq_internal GTest::gtest)
+target_link_libraries(rowq_test_common INTERFACE rowq_internal GTest::gtest)
 target_include_directories(rowq_test_common INTERFACE
     ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR}/cli)
 target_compile_definitions(rowq_test_common INTERFACE
@@ -28,11 +28,17 @@ endif()
 
 set_source_files_properties(${PROJECT_SOURCE_DIR}/tests/support/paths.cpp PROPERTIES
     COMPILE_DEFINITIONS "ROWQ_TEST_BIN_DIR=\"${ROWQ_TEST_BIN_DIR}\";ROWQ_CLI_PATH=\"${PROJECT_BINARY_DIR}/bin/rowq\";ROWQ_SOURCE_DIR=\"${PROJECT_SOURCE_DIR}\"")
-file(GLOB support CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/support/*.cpp)
+# The fixtures need only the core. rowq_test_support adds the rest, and rowq::rowq.
+file(GLOB fixtures CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/support/*.cpp)
+set(support ${PROJECT_SOURCE_DIR}/tests/support/operation_statements.cpp)
+list(REMOVE_ITEM fixtures ${support})
+add_library(rowq_test_fixtures STATIC ${fixtures})
+rowq_target(rowq_test_fixtures)
+rowq_unity(rowq_test_fixtures 1)
+target_link_libraries(rowq_test_fixtures PUBLIC rowq_test_common)
 add_library(rowq_test_support STATIC ${support})
 rowq_target(rowq_test_support)
-rowq_unity(rowq_test_support 1)
-target_link_libraries(rowq_test_support PUBLIC rowq_test_common)
+target_link_libraries(rowq_test_support PUBLIC rowq_test_fixtures $<TARGET_NAME_IF_EXISTS:rowq_relay> rowq)
 
 # Processes that tests start and kill, one executable per file.
 file(GLOB processes CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/processes/*.cpp)
@@ -50,82 +56,150 @@ target_compile_definitions(rowq_process_static_broker PRIVATE
     ROWQ_WITH_METRICS=$<BOOL:${ROWQ_METRICS}> ROWQ_WITH_RELAY=$<BOOL:${ROWQ_RELAY}>)
 target_link_libraries(rowq_process_static_broker PRIVATE $<TARGET_NAME_IF_EXISTS:rowq_metrics>)
 
-# rowq_test_program(FOLDER TARGET UNITS SOURCE..)
-function(rowq_test_program folder target units)
+# What the sources of the tests need, apart from a library of rowq.
+add_library(rowq_test_options INTERFACE)
+target_link_libraries(rowq_test_options INTERFACE rowq_test_fixtures GTest::gtest_main)
+# Tests mostly wait for databases, so optimization would only slow the build. Benchmarks must
+# not link these objects, because the linker could pick their unoptimized templates.
+target_compile_options(rowq_test_options INTERFACE -O0)
+if(ROWQ_RAPIDCHECK AND ROWQ_RAPIDCHECK_INCLUDE)
+    target_include_directories(rowq_test_options SYSTEM INTERFACE ${ROWQ_RAPIDCHECK_INCLUDE})
+    target_link_libraries(rowq_test_options INTERFACE ${ROWQ_RAPIDCHECK})
+    target_compile_definitions(rowq_test_options INTERFACE ROWQ_WITH_RAPIDCHECK=1)
+endif()
+
+# rowq_test_executable(TARGET SOURCE..): links rowq::rowq. The sources may include $<TARGET_OBJECTS:..>.
+function(rowq_test_executable target)
     add_executable(${target} ${ARGN})
-    target_link_libraries(${target} PRIVATE rowq_test_support GTest::gtest_main)
     rowq_target(${target})
-    # Tests mostly wait for databases, so optimization would only slow the build. Benchmarks must
-    # not link these objects, because the linker could pick their unoptimized templates.
-    target_compile_options(${target} PRIVATE -O0)
-    rowq_unity(${target} ${units})
-    if(ROWQ_RAPIDCHECK AND ROWQ_RAPIDCHECK_INCLUDE)
-        target_include_directories(${target} SYSTEM PRIVATE ${ROWQ_RAPIDCHECK_INCLUDE})
-        target_link_libraries(${target} PRIVATE ${ROWQ_RAPIDCHECK})
-        target_compile_definitions(${target} PRIVATE ROWQ_WITH_RAPIDCHECK=1)
-    endif()
+    target_link_libraries(${target} PRIVATE rowq_test_options rowq_test_support)
     if(ROWQ_METRICS)
         target_link_libraries(${target} PRIVATE rowq_metrics)
         target_compile_definitions(${target} PRIVATE ROWQ_WITH_METRICS=1)
     endif()
-    set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-    # tools/run-tests splits a program with the label `gtest` into its tests, named FOLDER.*.
-    add_test(NAME ${folder}.${target} COMMAND ${target})
-    set_tests_properties(${folder}.${target} PROPERTIES LABELS gtest)
+    set_target_properties(${target} PROPERTIES
+        UNITY_BUILD_MODE GROUP RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 endfunction()
 
-foreach(folder unit golden contract faults model cli)
-    file(GLOB ${folder}_tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/${folder}/*.cpp)
+# rowq_test_program(KIND TARGET UNITS SOURCE..): tools/run-tests splits it into its tests, named KIND.*.
+function(rowq_test_program kind target units)
+    rowq_test_executable(${target} ${ARGN})
+    rowq_unity(${target} ${units})
+    add_test(NAME ${kind}.${target} COMMAND ${target})
+    set_tests_properties(${kind}.${target} PROPERTIES LABELS gtest)
+endfunction()
+
+# rowq_core_test_objects(TARGET UNITS SOURCE..): tests of the core, compiled once for both libraries.
+function(rowq_core_test_objects target units)
+    add_library(${target} OBJECT EXCLUDE_FROM_ALL ${ARGN})
+    rowq_target(${target})
+    rowq_unity(${target} ${units})
+    target_link_libraries(${target} PRIVATE rowq_test_options)
+endfunction()
+
+function(rowq_link_bridges target)
+    foreach(bridge ${rowq_bridges})
+        string(TOUPPER ${bridge} name)
+        target_link_libraries(${target} PRIVATE rowq_bridge_${bridge})
+        target_compile_definitions(${target} PRIVATE ROWQ_WITH_${name}=1)
+    endforeach()
+endfunction()
+
+# Each part of rowq has a folder of tests, with one folder for each kind.
+set(tests ${PROJECT_SOURCE_DIR}/tests)
+foreach(kind unit contract faults)
+    file(GLOB core_${kind}_tests CONFIGURE_DEPENDS ${tests}/core/${kind}/*.cpp)
+    file(GLOB ${kind}_tests CONFIGURE_DEPENDS
+        ${tests}/features/*/${kind}/*.cpp ${tests}/operations/${kind}/*.cpp ${tests}/combined/${kind}/*.cpp)
 endforeach()
+foreach(folder golden model cli)
+    file(GLOB ${folder}_tests CONFIGURE_DEPENDS ${tests}/${folder}/*.cpp)
+endforeach()
+if(NOT ROWQ_RELAY)
+    list(FILTER contract_tests EXCLUDE REGEX /relay_test)
+endif()
 
 # While editing: one program from the test files that match a regular expression, each compiled alone.
 set(ROWQ_TEST_FILES "" CACHE STRING "Build only the test files that match, as rowq_selected")
 if(ROWQ_TEST_FILES)
-    set(selected ${unit_tests} ${golden_tests} ${contract_tests} ${faults_tests} ${model_tests})
+    set(selected ${core_unit_tests} ${core_contract_tests}
+        ${unit_tests} ${golden_tests} ${contract_tests} ${faults_tests} ${model_tests})
     list(FILTER selected INCLUDE REGEX "${ROWQ_TEST_FILES}")
-    add_executable(rowq_selected EXCLUDE_FROM_ALL ${selected})
-    rowq_target(rowq_selected)
-    target_link_libraries(rowq_selected PRIVATE rowq_test_support GTest::gtest_main)
-    if(ROWQ_METRICS)
-        target_link_libraries(rowq_selected PRIVATE rowq_metrics)
-        target_compile_definitions(rowq_selected PRIVATE ROWQ_WITH_METRICS=1)
-    endif()
-    set_target_properties(rowq_selected PROPERTIES
-        UNITY_BUILD OFF RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+    rowq_test_executable(rowq_selected EXCLUDE_FROM_ALL ${selected})
+    rowq_link_bridges(rowq_selected)
+    set_target_properties(rowq_selected PROPERTIES UNITY_BUILD OFF)
 endif()
 
-# The contract tests that exercise threads, object lifetimes and the drivers' buffers the most.
-set(core_tests admission advisory batches deferred failover file_locks handler_options job_types lease_takeover leases
+# The contract tests that exercise threads, object lifetimes and the drivers' buffers the most. They are a
+# program of their own, because the stages check-asan and check-tsan build only them and the fault tests.
+set(sanitized admission advisory batches deferred failover file_locks handler_options job_types lease_takeover leases
     limits metrics mysql_parameters operating partition_keys postgres_driver row_lock receiver relay schedules
     shutdown sqlite_writer steps stopping transactions wake_ups worker_pools workflow)
-list(TRANSFORM core_tests REPLACE ".+" "${PROJECT_SOURCE_DIR}/tests/contract/\\0_test.cpp")
-list(REMOVE_ITEM contract_tests ${core_tests})
-if(NOT ROWQ_RELAY)
-    list(FILTER core_tests EXCLUDE REGEX /relay_test)
-endif()
+list(JOIN sanitized "|" sanitized)
+foreach(list core_contract_tests contract_tests)
+    set(sanitized_${list} ${${list}})
+    list(FILTER sanitized_${list} INCLUDE REGEX "/(${sanitized})_test\\.cpp$")
+    list(REMOVE_ITEM ${list} ${sanitized_${list}})
+endforeach()
+
+rowq_core_test_objects(rowq_core_unit_objects 1 ${core_unit_tests})
+rowq_core_test_objects(rowq_core_contract_objects 1 ${core_contract_tests})
+rowq_core_test_objects(rowq_core_sanitized_objects 1 ${sanitized_core_contract_tests})
 
 rowq_test_program(unit rowq_unit 1 ${unit_tests})
+target_link_libraries(rowq_unit PRIVATE rowq_core_unit_objects)
 rowq_test_program(golden rowq_golden 1 ${golden_tests})
-rowq_test_program(contract rowq_contract_core 1 ${core_tests})
-rowq_test_program(contract rowq_contract 3 ${contract_tests})
-foreach(bridge ${rowq_bridges})
-    string(TOUPPER ${bridge} name)
-    foreach(target rowq_contract rowq_selected)
-        if(TARGET ${target})
-            target_link_libraries(${target} PRIVATE rowq_bridge_${bridge})
-            target_compile_definitions(${target} PRIVATE ROWQ_WITH_${name}=1)
-        endif()
-    endforeach()
-endforeach()
+rowq_test_program(contract rowq_contract_sanitized 1 ${sanitized_contract_tests})
+target_link_libraries(rowq_contract_sanitized PRIVATE rowq_core_sanitized_objects)
+rowq_test_program(contract rowq_contract 2 ${contract_tests})
+target_link_libraries(rowq_contract PRIVATE rowq_core_contract_objects)
+rowq_link_bridges(rowq_contract)
 rowq_test_program(faults rowq_faults 1 ${faults_tests})
 rowq_test_program(model rowq_model 1 ${model_tests})
 add_dependencies(rowq_contract ${helpers})
 add_dependencies(rowq_model rowq_process_model_worker)
-# The sanitizer stages build only the core tests, so those omit the processes that they never start.
-set(core_helpers ${helpers})
-list(FILTER core_helpers EXCLUDE REGEX "_(measured_.*|model_worker|other_mysql_library|refusing_kernel|sqlite_rows)$")
-add_dependencies(rowq_contract_core ${core_helpers})
-add_dependencies(rowq_faults ${core_helpers})
+# The sanitizer stages do not build the processes that their tests never start.
+set(common_helpers ${helpers})
+list(FILTER common_helpers EXCLUDE REGEX "_(measured_.*|model_worker|other_mysql_library|refusing_kernel|sqlite_rows)$")
+add_dependencies(rowq_contract_sanitized ${common_helpers})
+add_dependencies(rowq_faults ${common_helpers})
+
+# `make test PART=NAME` builds the target tests_NAME, which is one program for each kind of that part's tests.
+function(rowq_add_to_part part kind target)
+    if(NOT TARGET tests_${part})
+        add_custom_target(tests_${part})
+    endif()
+    add_dependencies(tests_${part} ${target})
+    set_target_properties(${target} PROPERTIES
+        OUTPUT_NAME ${kind} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests/parts/${part})
+endfunction()
+
+file(GLOB parts CONFIGURE_DEPENDS ${tests}/features/*)
+foreach(folder ${parts} ${tests}/operations)
+    cmake_path(GET folder FILENAME part)
+    foreach(kind unit contract faults)
+        file(GLOB sources CONFIGURE_DEPENDS ${folder}/${kind}/*.cpp)
+        if(sources)
+            rowq_test_executable(rowq_${part}_${kind} EXCLUDE_FROM_ALL ${sources})
+            rowq_add_to_part(${part} ${kind} rowq_${part}_${kind})
+        endif()
+    endforeach()
+    if(TARGET rowq_${part}_faults)
+        add_dependencies(tests_${part} rowq_process_worker rowq_process_workflow_worker)
+    endif()
+endforeach()
+
+# The part `core` links rowq::core, and has the tests of what that library refuses.
+add_executable(rowq_core_unit EXCLUDE_FROM_ALL $<TARGET_OBJECTS:rowq_core_unit_objects>)
+add_executable(rowq_core_contract EXCLUDE_FROM_ALL ${tests}/core/refusals_test.cpp
+    $<TARGET_OBJECTS:rowq_core_contract_objects> $<TARGET_OBJECTS:rowq_core_sanitized_objects>)
+foreach(kind unit contract)
+    rowq_target(rowq_core_${kind})
+    target_link_libraries(rowq_core_${kind} PRIVATE rowq_test_options rowq_test_fixtures rowq_core)
+    rowq_add_to_part(core ${kind} rowq_core_${kind})
+endforeach()
+add_dependencies(tests_core ${helpers})
+
 if(TARGET rowq_cli)
     rowq_test_program(cli rowq_cli_tests 1 ${cli_tests})
     target_link_libraries(rowq_cli_tests PRIVATE rowq_cli_core)
@@ -144,9 +218,9 @@ if(TARGET rowq_cli)
 endif()
 
 # What the stages check-asan and check-tsan build and run. Their -slow stages cover the rest.
-add_custom_target(core_tests)
-add_dependencies(core_tests rowq_contract_core rowq_faults)
-set_property(TEST contract.rowq_contract_core faults.rowq_faults APPEND PROPERTY LABELS core)
+add_custom_target(sanitized_tests)
+add_dependencies(sanitized_tests rowq_contract_sanitized rowq_faults)
+set_property(TEST contract.rowq_contract_sanitized faults.rowq_faults APPEND PROPERTY LABELS sanitized)
 
 # Built only by `tools/stages soak`.
 file(GLOB soak CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/soak/*.cpp)

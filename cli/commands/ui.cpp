@@ -1,7 +1,7 @@
 // rowq ui: serves the dashboard and its JSON API.
 #include "commands/commands.hpp"
-#include "dashboard/dashboard.hpp"
 #include "core/foundation/platform/pollable_flag.hpp"
+#include "dashboard/dashboard.hpp"
 #include "listen_option.hpp"
 
 #include <rowq/error.hpp>

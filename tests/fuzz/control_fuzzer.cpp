@@ -1,11 +1,11 @@
 // The contents of the control tables: whatever a row holds, it is read into values that are safe to
 // use, or is rejected. The input is a JSON or text column, and its lines are the columns of a row.
-#include "features/limits/limit_usage.hpp"
-#include "features/control/heartbeat.hpp"
-#include "features/limits/limit_store.hpp"
-#include "features/cron/definition.hpp"
 #include "core/foundation/base/json_object.hpp"
 #include "core/foundation/base/value_conversions.hpp"
+#include "features/control/heartbeat.hpp"
+#include "features/cron/definition.hpp"
+#include "features/limits/limit_store.hpp"
+#include "features/limits/limit_usage.hpp"
 #include "fuzz.hpp"
 
 #include <rowq/error.hpp>
@@ -64,12 +64,12 @@ void check_limit(std::string_view input) {
     const auto is_set = [&](std::size_t column) {
         return !std::holds_alternative<Null>(row.at(0, column));
     };
-    const auto limits = control::decode_limits(row);
+    const auto limits = limits::decode_limits(row);
     const Limit limit = limits.begin()->second.restriction.value_or(Limit());
     require(limit.concurrency.has_value() == is_set(2), "no value lifts a concurrency limit");
     require(limit.rate.has_value() == is_set(3), "no value lifts a rate limit");
     if (!limit.rate) return;
-    const admission::TokenBucket bucket(
+    const limits::TokenBucket bucket(
         *limit.rate, clamped_time<Timestamp::duration>(row.at(0, 6)), now);
     require(bucket.tokens() <= limit.rate->effective_burst(), "no usage exceeds the burst");
 }
@@ -82,8 +82,8 @@ void fuzz(std::string_view input) {
     check_heartbeat(input);
     check_definition(input);
     check_limit(input);
-    const auto usage = admission::decode_usage(input);
-    require(admission::decode_usage(admission::encode_usage(usage)) == usage, "usage round-trips");
+    const auto usage = limits::decode_usage(input);
+    require(limits::decode_usage(limits::encode_usage(usage)) == usage, "usage round-trips");
     const auto word = shell_word(input);
     require(
         word.find_first_of("`\"\n") == std::string::npos && printable(word) == word,

@@ -1,8 +1,8 @@
 // Placeholder scanning: `?1` on MySQL and `{name}` in custom SQL. Scanners accept any text or throw
 // a typed error, and never substitute inside a literal, a quoted name or a comment.
-#include "fuzz.hpp"
 #include "core/storage/db/mysql/text_protocol.hpp"
 #include "core/storage/sql/claims/custom_sql.hpp"
+#include "fuzz.hpp"
 
 #include <rowq/error.hpp>
 

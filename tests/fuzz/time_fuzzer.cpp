@@ -1,6 +1,6 @@
 // Timestamps and durations: parsing agrees with the C library, and formatting round-trips.
-#include "duration.hpp"
 #include "core/foundation/base/value_conversions.hpp"
+#include "duration.hpp"
 #include "fuzz.hpp"
 #include "global_options.hpp"
 

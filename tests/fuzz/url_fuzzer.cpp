@@ -1,9 +1,9 @@
 // Connection URLs: parsers reject bad input with a typed error, and never reveal a password.
-#include "fuzz.hpp"
 #include "core/storage/db/mysql/url.hpp"
 #include "core/storage/db/postgres/url.hpp"
 #include "core/storage/db/sqlite/url.hpp"
 #include "core/storage/db/url.hpp"
+#include "fuzz.hpp"
 
 #include <rowq/error.hpp>
 

@@ -1,9 +1,9 @@
 // Value encoding: values round-trip, and decoders reject malformed content with a typed error.
 #include "core/foundation/base/value_conversions.hpp"
-#include "fuzz.hpp"
 #include "core/storage/db/mysql/text_protocol.hpp"
 #include "core/storage/db/postgres/parameters.hpp"
 #include "core/storage/db/postgres/result_decoding.hpp"
+#include "fuzz.hpp"
 
 #include <rowq/error.hpp>
 

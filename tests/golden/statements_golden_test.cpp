@@ -1,5 +1,6 @@
 // Compares the generated SQL with golden files, for each claim strategy and set of column roles.
 #include "core/storage/sql/schema/recommended_indexes.hpp"
+#include "operations/sql/create_table.hpp"
 #include "support/described_tables.hpp"
 #include "support/golden_file.hpp"
 #include "support/job_table.hpp"
@@ -122,7 +123,7 @@ TEST_P(GoldenTables, ddl_and_catalog) {
           detail::sql::InitOptions{.table = "app.jobs", .strategy = ClaimStrategy::row_lock},
           detail::sql::InitOptions{
               .strategy = ClaimStrategy::advisory, .lock_key = "orders-{queue}"}}) {
-        for (const auto& ddl : dialect.init_ddl(options))
+        for (const auto& ddl : detail::sql::init_ddl(server, options))
             text +=
                 golden_text("init, " + std::string(to_string(options.strategy)), {ddl, {}, {}}, "");
     }

@@ -28,8 +28,7 @@ public:
     [[nodiscard]] detail::claim::ClaimResult claim(std::size_t n = 1);
 
     // Like claim(), but does not wait.
-    [[nodiscard]] detail::claim::ClaimResult send(
-        const detail::admission::Admission::Request& request) {
+    [[nodiscard]] detail::claim::ClaimResult send(const detail::admission::Request& request) {
         return admission_.claim(request);
     }
     [[nodiscard]] detail::claim::Claims& strategy() { return *claims_; }
@@ -60,9 +59,7 @@ private:
     detail::claim::Settler settler_;
     detail::runtime::Runtime runtime_;
     std::unique_ptr<detail::claim::Claims> claims_;
-    detail::admission::HolderLocks holder_locks_;
-    detail::admission::Admission admission_{
-        queue_, *claims_, detail::runtime::Runtime(), holder_locks_, {}};
+    detail::admission::Admission admission_{queue_, *claims_};
 };
 
 [[nodiscard]] inline std::string id_of(const Claiming::HeldPtr& held) {

@@ -3,7 +3,6 @@
 #include "support/described_tables.hpp"
 
 #include "core/storage/sql/push/insert.hpp"
-#include "operations/sql/job_queries.hpp"
 #include "core/storage/sql/states/bulk_changes.hpp"
 #include "support/job_table.hpp"
 
@@ -250,45 +249,6 @@ std::vector<std::pair<std::string, detail::sql::Statement>> named_statements(
     std::vector<std::pair<std::string, sql::Statement>> named;
     for (const auto& [name, statement] : sql::list_statements(plan))
         named.emplace_back(name, *statement);
-    return named;
-}
-
-std::vector<std::pair<std::string, detail::sql::Statement>> other_statements(
-    const detail::sql::Dialect& dialect, const detail::TableSpec& table) {
-    const sql::JobView view{{dialect, table}};
-    return {
-        {"insert", detail::sql::insert_jobs({dialect, table}, {})},
-        {"insert with everything",
-         detail::sql::insert_jobs({dialect, table}, {true, true, true, true})},
-        {"stats", sql::select_job_counts(view, sql::from_id_range(view.t, {}, {}), {}, {})}};
-}
-
-std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(
-    const detail::sql::Dialect& dialect, const DescribedTable& described,
-    const detail::sql::Catalog& catalog) {
-    std::vector<std::pair<std::string, sql::Statement>> named;
-    const auto add = [&](const std::string& event, const sql::BulkStatements& statements) {
-        named.emplace_back(event + ": find", statements.find);
-        named.emplace_back(event + ": find after a row", statements.find_after);
-        named.emplace_back(event + ": lock", statements.lock);
-        for (const auto& statement : statements.change)
-            named.emplace_back(event + ": change", statement);
-        for (const auto& statement : statements.move)
-            named.emplace_back(event + ": move", statement);
-    };
-    const auto& table = described.table;
-    named.emplace_back("insert two rows", detail::sql::insert_jobs({dialect, table}, {}, 2));
-    const bool has_groups = table.has(detail::Role::queue);
-    const auto dead_letters = table.named(described.dead_letter);
-    const sql::JobView view{{dialect, table, catalog}};
-    const sql::JobView source{
-        .t = {dialect, has_groups ? table : dead_letters, catalog},
-        .is_redrive_source = !has_groups || !described.dead_letter.empty()};
-    JobFilter filter;
-    if (has_groups && source.is_redrive_source) filter.queue = described.dead_letter;
-    add("redrive", sql::redrive_statements(source, filter, view.t, true));
-    if (table.has(detail::Role::processed_at))
-        add("purge", sql::delete_statements(view, {.state = JobState::done}, Timestamp{}));
     return named;
 }
 

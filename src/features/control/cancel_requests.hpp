@@ -1,8 +1,9 @@
 // What a broker knows of a table's cancel requests, and how recent that knowledge is.
 #pragma once
 
-#include "features/control/shared_state.hpp"
+#include "core/engine/consume/consumer.hpp"
 #include "core/foundation/runtime/timeline.hpp"
+#include "features/control/shared_state.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -52,5 +53,9 @@ private:
     std::shared_ptr<const SharedState> tables_;
     List requests_ = std::make_shared<const std::vector<CancelRequest>>();
 };
+
+// Applies the requests to the jobs that one subscription holds. The consumer owns the result.
+[[nodiscard]] std::unique_ptr<consume::Cancels> cancels_of(
+    const consume::Consumer& consumer, std::shared_ptr<CancelRequests> requests);
 
 } // namespace rowq::detail::control

@@ -6,10 +6,7 @@
 // An empty digest matches no declaration, so the winner replaces that row.
 #pragma once
 
-#include "features/workflow/sql/death_hooks.hpp"
-
 #include <rowq/job_info.hpp>
-#include <rowq/limit.hpp>
 
 #include <map>
 #include <span>
@@ -20,18 +17,6 @@ namespace rowq::detail::control {
 
 // A *subject* names what is declared; see WorkerInfo::declarations.
 using DigestsBySubject = std::map<std::string, std::string>;
-
-[[nodiscard]] inline std::string limit_subject(const Limit& limit) {
-    return (limit.per_partition_key ? "key-limit:" : "limit:") + limit.queue;
-}
-
-[[nodiscard]] inline std::string schedule_subject(const std::string& name) {
-    return "schedule:" + name;
-}
-
-[[nodiscard]] inline std::string hook_subject(const sql::HookedKind& hooked) {
-    return "death-hook:" + hooked.queue + ":" + hooked.kind;
-}
 
 // Null if none of the live workers declares the subject. One that is shutting down no longer counts.
 [[nodiscard]] inline const WorkerInfo* newest_declarer(

@@ -1,35 +1,38 @@
-// Stores the limits, schedules and death hooks that a broker declares, by the rule in control/declarations.hpp.
+// Stores the limits, schedules and death hooks that a broker declares, by the rule in declarations.hpp.
 #pragma once
 
-#include "features/workflow/stored_hooks.hpp"
-#include "features/cron/schedule_changes.hpp"
 #include "core/foundation/runtime/service.hpp"
+#include "features/control/shared_state.hpp"
 
 #include <rowq/observer.hpp>
 
 #include <atomic>
 #include <future>
 #include <set>
-#include <variant>
 
-namespace rowq::detail::broker {
+namespace rowq::detail::control {
 
-// What a broker declares for one table.
-struct TableDeclarations {
-    TableSpec table; // the description with which its first schedule was declared
-    cron::Declarations schedules = {};
-    std::map<std::string, Limit> limits = {}; // by subject
-    control::DeathHooks hooks = {};
+// What a broker declares for one table, as far as one feature is concerned.
+class Declared {
+public:
+    using Subjects = std::set<std::string>;
+    using Warn = std::function<void(std::string_view text)>;
 
-    // These throw `invalid_config` if the declaration is invalid.
-    void add(const TableSpec& described, Schedule schedule); // also if its name has been declared
-    void add(const TableSpec& described, const Limit& limit);
-    void add(const TableSpec& described, const control::DeathHooks& added);
-    // Throws Error if the control tables are incomplete, or a schedule does not fit the table.
-    void check(db::Database& database, const PushEffectsByTable& effects) const;
+    virtual ~Declared() = default;
+
+    [[nodiscard]] virtual DigestsBySubject digests() const = 0;
+    // If false, a broker that drains stores these declarations, but its heartbeats omit them.
+    [[nodiscard]] virtual bool holds_while_draining() const noexcept { return true; }
+    // The rowq command that ends an operator's override.
+    [[nodiscard]] virtual std::string_view command_to_end_override() const noexcept { return {}; }
+
+    // These throw Error. The control tables are complete.
+    virtual void check() const {}
+    virtual void before_first_store(const Warn& /*warn*/) {}
+    // Stores those of its declarations that are among the subjects.
+    virtual void store(SharedState& tables, const Subjects& subjects) = 0;
 };
-
-using Declaration = std::variant<Schedule, Limit, control::DeathHooks>;
+using AllDeclared = std::vector<Declared*>;
 
 // The identity under which a broker sends its heartbeats for one table.
 [[nodiscard]] WorkerInfo new_identity(const runtime::Timeline& timeline);
@@ -40,15 +43,13 @@ class Declarer {
 public:
     using Time = runtime::Time;
 
-    // Does not connect. `database` and `observer` must outlive the declarer.
+    // Does not connect. `database`, `observer` and the declarations must outlive the declarer.
     Declarer(
-        const runtime::Runtime& runtime, db::Database& database,
-        const std::shared_ptr<control::TablePoll>& poll, PushEffectsByTable effects,
-        Observer& observer, TableDeclarations declared);
+        const runtime::Runtime& runtime, db::Database& database, std::string table,
+        const std::shared_ptr<notify::TablePoll>& poll, Observer& observer, AllDeclared declared);
 
-    // Writes the first heartbeat, and stores the declarations that no other process wins. Unless the broker
-    // `runs_schedules`, its heartbeats omit them. Throws Error.
-    void declare(bool runs_schedules);
+    // Writes the first heartbeat, and stores the declarations that no other process wins. Throws Error.
+    void declare(bool drains);
     // Removes that heartbeat again, if the database allows it.
     void withdraw();
     // With the declarations. Call declare() first.
@@ -67,17 +68,15 @@ public:
 private:
     [[nodiscard]] Time compare();
     void store(const std::set<std::string>& subjects);
-    void follow_renames();
     void send_heartbeat();
     void warn(std::string_view text) const;
 
-    const TableDeclarations declared_;
-    const PushEffectsByTable effects_;
+    const std::string table_;
+    const AllDeclared declared_;
     Observer& observer_;
     WorkerInfo identity_;
-    control::SharedState shared_;
-    cron::ScheduleStore schedules_;
-    control::PolledRead stored_;
+    SharedState shared_;
+    notify::PolledRead stored_;
     std::set<std::string>
         outdated_; // the subjects that the last comparison has found to need storing
     bool has_warned_ = false;
@@ -87,4 +86,4 @@ private:
     runtime::Service comparing_, heartbeats_, signing_off_;
 };
 
-} // namespace rowq::detail::broker
+} // namespace rowq::detail::control

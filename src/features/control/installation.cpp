@@ -1,7 +1,7 @@
 #include "features/control/installation.hpp"
 
-#include "features/control/shared_state.hpp"
 #include "core/foundation/base/value_conversions.hpp"
+#include "features/control/shared_state.hpp"
 #include "features/control/sql/migrations.hpp"
 
 #include <rowq/internal/text.hpp>

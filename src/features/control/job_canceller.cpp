@@ -54,7 +54,8 @@ lifecycle::Event event_of(sql::CancelEffect effect) noexcept {
 
 QueueCanceller::QueueCanceller(
     const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect,
-    TransitionEffects effects, std::shared_ptr<history::Recorder> recorder, db::RunOptions limits)
+    transition::TransitionEffects effects, std::shared_ptr<claim::RecordWriter> recorder,
+    db::RunOptions limits)
     : catalog_(queue.schema->catalog()),
       table_(without_filter(table, queue, catalog_)),
       view_{{queue.dialect, table_, catalog_}},
@@ -62,7 +63,8 @@ QueueCanceller::QueueCanceller(
 
 JobCanceller::JobCanceller(
     db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
-    TransitionEffects effects, std::shared_ptr<history::Recorder> recorder, db::RunOptions limits)
+    transition::TransitionEffects effects, std::shared_ptr<claim::RecordWriter> recorder,
+    db::RunOptions limits)
     : database_(database),
       view_(view),
       effect_(effect),
@@ -95,23 +97,23 @@ JobCanceller::Attempt JobCanceller::attempt(
     if (expected != CancelResult::cancelled && expected != CancelResult::deleted) return job;
 
     const query::Inputs inputs{.now = now, .id = id, .failure = failure.get()};
-    ClaimGuard guard(database_, t_);
+    transition::ClaimGuard guard(database_, t_);
     bool changed = false;
-    history::Records records;
+    claim::Records records;
     const auto change = [&](db::Transaction& transaction) {
         const auto locked = query::run_in(transaction)(query::bind(statements_.lock, inputs));
         const bool held =
             locked.rows() == 0 || guard.unclaimed(transaction, {&job.id, 1}, now).empty();
         job.result = held ? CancelResult::requested : examine(locked, job.fingerprint).result;
         if (job.result != expected) return transaction.finish({});
-        auto effects =
-            effects_on(effects_, transaction, view_, event_of(effect_), {&job.id, 1}, now);
+        auto effects = transition::effects_on(
+            effects_, transaction, view_, event_of(effect_), {&job.id, 1}, now);
         effects.insert(effects.end(), more.begin(), more.end());
         records = recorder_->records_of(transaction, t_, event_of(effect_), {&job.id, 1}, inputs);
         changed = query::run_in(transaction)(query::bind(statements_.change, inputs)).affected > 0;
         if (!changed) return transaction.finish({});
         return transaction.finish(
-            claim::effect_calls(effects), history::Writes(records).optional());
+            claim::effect_calls(effects), claim::RecordWrites(records).optional());
     };
     db::retry_on_conflict(database_, [&] { return database_.transact(change, limits_); });
     if (job.result == expected && !changed)
@@ -119,7 +121,7 @@ JobCanceller::Attempt JobCanceller::attempt(
             ErrorCode::database,
             "the database ignored the change to the job; check for a policy, trigger, rule or view")
             .at(t_.table.name(), "", id);
-    if (job.result == expected) history::write_rest_later(records);
+    if (job.result == expected) claim::write_rest_later(records);
     return job;
 }
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "core/engine/claim/queue.hpp"
-#include "features/control/shared_state.hpp"
 #include "core/engine/transition/transitions.hpp"
+#include "features/control/shared_state.hpp"
 #include "features/control/sql/cancel.hpp"
 
 #include <rowq/admin.hpp>
@@ -21,7 +21,7 @@ class JobCanceller {
 public:
     JobCanceller(
         db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
-        TransitionEffects effects, std::shared_ptr<history::Recorder> recorder,
+        transition::TransitionEffects effects, std::shared_ptr<claim::RecordWriter> recorder,
         db::RunOptions limits);
 
     struct Attempt {
@@ -49,8 +49,8 @@ private:
     const sql::JobView& view_;
     const sql::TableSql& t_ = view_.t;
     sql::CancelEffect effect_;
-    TransitionEffects effects_;
-    std::shared_ptr<history::Recorder> recorder_;
+    transition::TransitionEffects effects_;
+    std::shared_ptr<claim::RecordWriter> recorder_;
     db::RunOptions limits_;
     sql::CancelStatements statements_;
 };
@@ -61,7 +61,7 @@ public:
     // `table` is the description that the subscription was given.
     QueueCanceller(
         const claim::Queue& queue, const TableSpec& table, sql::CancelEffect effect,
-        TransitionEffects effects, std::shared_ptr<history::Recorder> recorder,
+        transition::TransitionEffects effects, std::shared_ptr<claim::RecordWriter> recorder,
         db::RunOptions limits);
     QueueCanceller(const QueueCanceller&) = delete;
     QueueCanceller& operator=(const QueueCanceller&) = delete;

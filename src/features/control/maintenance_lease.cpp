@@ -51,7 +51,7 @@ void MaintenanceLease::write(const SharedState& tables, bool takes_part, Time no
         return;
     }
     // The margin keeps the renewal from missing its call.
-    next_write_ = now + sql::maintenance_lease_lifetime / 2 - TablePoll::max_delay;
+    next_write_ = now + sql::maintenance_lease_lifetime / 2 - notify::TablePoll::max_delay;
 } catch (const Error& error) {
     if (!is_unavailable(error)) throw;
     next_write_ = now + std::chrono::minutes(1); // each attempt puts an error in the server's log

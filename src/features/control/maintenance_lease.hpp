@@ -22,7 +22,8 @@ public:
 
     // `poll` passes the result on to the services. `settings` is any text that differs between processes
     // with different work.
-    MaintenanceLease(std::shared_ptr<TablePoll> poll, std::string worker_id, std::string settings)
+    MaintenanceLease(
+        std::shared_ptr<notify::TablePoll> poll, std::string worker_id, std::string settings)
         : poll_(std::move(poll)),
           own_prefix_(std::move(worker_id)),
           settings_(std::move(settings)) {}
@@ -37,7 +38,7 @@ private:
     // Tells the poll, and returns the id of the winning lease, which is empty if there is none. Needs the mutex.
     std::string elect();
 
-    const std::shared_ptr<TablePoll> poll_;
+    const std::shared_ptr<notify::TablePoll> poll_;
     const std::string own_prefix_; // of the ids of this process's leases
     const std::string settings_;
     // Each lease gets a new id, so that it cannot collide with its copy in a dump that is being restored.

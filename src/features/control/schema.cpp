@@ -14,22 +14,6 @@ namespace rowq::detail::control {
 
 using namespace std::chrono_literals;
 
-TableAccess locate(
-    sql::ControlSql& statements, const std::string& job_table, std::string_view control_table,
-    const std::function<db::Result(const std::string&)>& read) {
-    const auto found = read(statements.locate(control_table));
-    statements.set_schema(as_text(found.at(0, 0)).value_or(""));
-    if (!std::holds_alternative<Null>(found.at(0, 2)))
-        throw Error(
-            ErrorCode::invalid_config,
-            "the control tables are of an unknown version, because rowq_migrations has no column "
-            "schema_version: use the program that has created them, or another database or schema",
-            {.table = job_table});
-    const auto readable = as_bool(found.at(0, 1));
-    if (!readable) return TableAccess::missing;
-    return *readable ? TableAccess::readable : TableAccess::denied;
-}
-
 Schema::Schema(
     db::Database& database, std::string_view job_table, std::chrono::milliseconds lock_timeout)
     : database_(database),
@@ -41,9 +25,14 @@ Schema::Schema(
 }
 
 TableAccess Schema::locate(std::string_view control_table) {
-    return control::locate(statements_, job_table_, control_table, [this](const std::string& text) {
-        return read(text);
-    });
+    return preflight::locate(
+        statements_, job_table_, control_table,
+        [this](const std::string& text) { return read(text); });
+}
+
+preflight::Lookup Schema::look_up_registration() {
+    return preflight::look_up_registration(
+        statements_, job_table_, [this](const std::string& text) { return read(text); });
 }
 
 void Schema::require(TableAccess access, std::string_view feature, std::string_view grants) const {
@@ -54,7 +43,7 @@ void Schema::require(TableAccess access, std::string_view feature, std::string_v
             : fmt::format(
                   "{} needs rowq's control tables, which are missing or hidden from this "
                   "user: run \"{}\", or call rowq::migrate()",
-                  feature, command_for("migrate", job_table_));
+                  feature, preflight::command_for("migrate", job_table_));
     const auto cause =
         access == TableAccess::denied ? ErrorCause::permission_denied : ErrorCause::other;
     throw Error(ErrorCode::schema, text, {.table = job_table_, .cause = cause});
@@ -74,15 +63,9 @@ sql::Catalog Schema::catalog_of(std::string_view table) {
     return Schema(database_, name, lock_timeout_).job_table_catalog();
 }
 
-db::Result Schema::read(const std::string& statement, std::vector<Value> parameters) try {
-    const db::Query query(statement);
-    return std::move(database_
-                         .read(
-                             std::array{db::Call{&query, std::move(parameters)}},
-                             database_.lock_limits(lock_timeout_))
-                         .back());
-} catch (const Error& error) {
-    throw explained(error);
+db::Result Schema::read(const std::string& statement, std::vector<Value> parameters) {
+    return preflight::read_schema(
+        database_, job_table_, statement, std::move(parameters), lock_timeout_);
 }
 
 std::int64_t Schema::write(const std::string& statement) {
@@ -155,12 +138,7 @@ void Schema::with_locked_tables(
 }
 
 Error Schema::explained(const Error& error) const {
-    if (error.cause() != ErrorCause::lock_not_available) return error.at(job_table_, "");
-    const auto text = fmt::format(
-        "another session held a lock for longer than the lock timeout of {} ms: try again when "
-        "its transaction has ended",
-        lock_timeout_.count());
-    return Error(error.code(), text, error.details()).at(job_table_, "");
+    return preflight::located_in_schema(error, job_table_, lock_timeout_);
 }
 
 } // namespace rowq::detail::control

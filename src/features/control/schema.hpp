@@ -1,18 +1,12 @@
 // Runs statements in the schema of a job table, with a lock timeout.
 #pragma once
 
-#include "core/storage/db/database.hpp"
+#include "core/engine/preflight/registration_check.hpp"
 #include "features/control/sql/control_tables.hpp"
 
 namespace rowq::detail::control {
 
-enum class TableAccess : std::uint8_t { missing, denied, readable };
-
-// Looks for a control table through `read`, and points `statements` at the schema where it belongs.
-// Throws `invalid_config` if the control tables of that schema are of an unknown version.
-[[nodiscard]] TableAccess locate(
-    sql::ControlSql& statements, const std::string& job_table, std::string_view control_table,
-    const std::function<db::Result(const std::string& statement)>& read);
+using preflight::TableAccess;
 
 // Each schema has its own control tables, so that all users and all spellings of a job table's name
 // lead to the same ones. No state is kept in a session, which suits transaction poolers.
@@ -30,8 +24,9 @@ public:
 
     [[nodiscard]] db::Database& database() const noexcept { return database_; }
 
-    // Like the function above; points statements() at the job table's schema.
+    // Both point statements() at the job table's schema. See the functions of the same names in preflight.
     [[nodiscard]] TableAccess locate(std::string_view control_table);
+    [[nodiscard]] preflight::Lookup look_up_registration();
     // Throws `schema` unless `access` is readable. The message says how to make `feature` work.
     void require(TableAccess access, std::string_view feature, std::string_view grants) const;
 

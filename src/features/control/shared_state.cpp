@@ -1,9 +1,8 @@
 #include "features/control/shared_state.hpp"
 
-#include "features/control/heartbeat.hpp"
-#include "features/history/settings.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/db/conflict_retry.hpp"
+#include "features/control/heartbeat.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -14,16 +13,6 @@
 namespace rowq::detail::control {
 
 namespace {
-
-std::string warning_about_missing_row(
-    std::string_view what, const std::string& queue, std::string_view table,
-    std::string_view command) {
-    return fmt::format(
-        "the {} of {} is missing from {}, and stays in effect because nothing records its end: "
-        "unless a dump is being restored, end it with \"rowq {}\"{}",
-        what, queue.empty() ? "the table" : "queue " + printable(queue), table, command,
-        queue.empty() ? "" : " and its --queue");
-}
 
 std::string text_at(const db::Result& result, std::size_t row, std::size_t column) {
     return as_text(result.at(row, column)).value_or("");
@@ -57,23 +46,19 @@ std::string counter_key(std::string_view queue) {
 
 } // namespace
 
-Counters& Counters::operator+=(const Counters& other) noexcept {
-    started += other.started;
-    succeeded += other.succeeded;
-    retried += other.retried;
-    dead += other.dead;
-    dropped += other.dropped;
-    waits += other.waits;
-    total_wait_ms += other.total_wait_ms;
-    max_wait_ms = std::max(max_wait_ms, other.max_wait_ms);
-    return *this;
+std::int64_t decode_changed_time(const Value& value) {
+    const auto time = as_integer(value).value_or(0);
+    return time > max_stored_milliseconds ? 0 : time;
 }
 
-bool is_outage(const Error& error) noexcept {
-    const auto cause = error.cause();
-    return error.retryable() || error.connection_lost() || error.code() == ErrorCode::connect ||
-           error.code() == ErrorCode::closed || cause == ErrorCause::read_only ||
-           cause == ErrorCause::timeout || cause == ErrorCause::lock_not_available;
+std::string warning_about_missing_row(
+    std::string_view what, const std::string& queue, std::string_view table,
+    std::string_view command) {
+    return fmt::format(
+        "the {} of {} is missing from {}, and stays in effect because nothing records its end: "
+        "unless a dump is being restored, end it with \"rowq {}\"{}",
+        what, queue.empty() ? "the table" : "queue " + printable(queue), table, command,
+        queue.empty() ? "" : " and its --queue");
 }
 
 bool is_unavailable(const Error& error) noexcept {
@@ -88,7 +73,6 @@ TableAccess SharedState::locate() {
     const auto access = schema_.locate(sql::pauses_table);
     if (access == TableAccess::missing) return access;
     sql_ = sql::SharedStateSql(schema_.statements());
-    limit_sql_ = std::make_shared<const sql::LimitSql>(schema_.statements());
     return access;
 }
 
@@ -97,10 +81,10 @@ void SharedState::require(std::string_view feature) {
     schema_.require(access, feature, grants());
 }
 
-Directives SharedState::directives(PolledRead* polled) {
-    const std::vector calls{
-        db::make_call(sql_.select_directives), db::make_call(limit_sql_->select_limits)};
-    const auto results =
+Directives SharedState::directives(notify::PolledRead* polled, std::vector<db::Call> questions) {
+    auto calls = std::move(questions);
+    calls.insert(calls.begin(), db::make_call(sql_.select_directives));
+    auto results =
         polled != nullptr ? polled->read(calls, limits_) : database_.read(calls, limits_);
     const auto& rows = results.front();
     Directives found{{}, decode_requests(rows)};
@@ -114,18 +98,13 @@ Directives SharedState::directives(PolledRead* polled) {
                 pauses[text].restriction =
                     Pause{text.empty() ? std::nullopt : std::optional(text), time_at(rows, i, 3)};
         } else if (type == "history") {
-            if (auto settings = history::decode_settings(text))
-                found.history.push_back(std::move(*settings));
+            found.history.push_back(text);
         } else if (type == "maintain") {
             found.leases.push_back({text_at(rows, i, 2), text});
         }
     }
     update_pauses(pauses, found);
-    for (const auto& limit : known_limits_.update(decode_limits(results.back())))
-        found.warnings.push_back(warning_about_missing_row(
-            limit.per_partition_key ? "per-key limit" : "limit", limit.queue, sql::limits_table,
-            "limit --delete"));
-    found.limits = known_limits_.in_effect();
+    std::move(results.begin() + 1, results.end(), std::back_inserter(found.answers));
     return found;
 }
 
@@ -152,7 +131,7 @@ void SharedState::resume(const std::string& queue) const {
     write(calls);
 }
 
-DigestsBySubject SharedState::declarations(PolledRead* polled) const {
+DigestsBySubject SharedState::declarations(notify::PolledRead* polled) const {
     const auto call = db::make_call(sql_.select_declarations);
     const auto rows = polled != nullptr ? polled->read({call}, limits_).front() : read(call);
     DigestsBySubject stored;
@@ -163,9 +142,8 @@ DigestsBySubject SharedState::declarations(PolledRead* polled) const {
 
 Timestamp SharedState::now() const { return time_at(read(db::make_call(sql_.select_now)), 0, 0); }
 
-void SharedState::set_history(const HistorySettings& settings) const {
-    write({db::make_call(
-        sql_.upsert_history_settings, {settings.queue, history::encode_settings(settings)})});
+void SharedState::set_history(const std::string& queue, const std::string& encoded_settings) const {
+    write({db::make_call(sql_.upsert_history_settings, {queue, encoded_settings})});
 }
 
 void SharedState::add_request(const CancelRequest& request) {

@@ -1,19 +1,18 @@
 // Reads and writes what the workers and operators of one job table share through the control
-// tables: pauses, limits, cancel requests, heartbeats and counters.
+// tables: pauses, cancel requests, heartbeats and counters.
 #pragma once
 
 #include "core/engine/claim/settle/effects.hpp"
-#include "features/control/declarations.hpp"
-#include "features/limits/limit_store.hpp"
-#include "features/control/schema.hpp"
+#include "core/engine/consume/reporter.hpp"
 #include "core/engine/notify/table_poll.hpp"
 #include "core/foundation/runtime/timeline.hpp"
-#include "features/control/sql/shared_state.hpp"
+#include "features/control/declarations.hpp"
+#include "features/control/last_known.hpp"
+#include "features/control/schema.hpp"
 #include "features/control/sql/cancel.hpp"
+#include "features/control/sql/shared_state.hpp"
 
-#include <rowq/history.hpp>
 #include <rowq/job_info.hpp>
-#include <rowq/limit.hpp>
 
 #include <map>
 #include <optional>
@@ -24,7 +23,7 @@
 namespace rowq::detail::control {
 
 // Workers read their directives this often and, while they run jobs, send a heartbeat as often.
-inline constexpr std::chrono::seconds sync_interval = TablePoll::interval;
+inline constexpr std::chrono::seconds sync_interval = notify::TablePoll::interval;
 // An idle worker sends a heartbeat this often, and every worker its counters. The running jobs of
 // a heartbeat that is older than this are ignored, since its process has probably died.
 inline constexpr std::chrono::seconds heartbeat_interval{5};
@@ -47,33 +46,25 @@ struct MaintenanceLeaseRow {
 struct Directives {
     std::vector<Pause> pauses;
     std::vector<CancelRequest> requests;
-    std::vector<Limit> limits = {};
-    // Reports each pause or limit, once, that stays in effect although its row is gone.
+    // Reports each pause, once, that stays in effect although its row is gone.
     std::vector<std::string> warnings = {};
     std::vector<MaintenanceLeaseRow> leases = {}; // the live ones
-    std::vector<HistorySettings> history = {};
+    std::vector<std::string> history = {};        // the settings of each queue, encoded
+    std::vector<db::Result> answers = {};         // to the caller's own questions
 };
 
-// What a subscription has done since it last reported; see rowq::Activity.
-struct Counters {
-    std::int64_t started = 0;
-    std::int64_t succeeded = 0;
-    std::int64_t retried = 0;
-    std::int64_t dead = 0;
-    std::int64_t waits = 0; // started jobs with a known wait time
-    std::int64_t total_wait_ms = 0;
-    std::int64_t max_wait_ms = 0;
-    std::int64_t dropped = 0;
-
-    bool operator==(const Counters&) const = default;
-    Counters& operator+=(const Counters& other) noexcept;
-};
+using consume::Counters;
 using CountersByQueue = std::map<std::string, Counters>;
+
+// Reads a column changed_ms. A damaged value counts as 0, and the next change resets it.
+[[nodiscard]] std::int64_t decode_changed_time(const Value& value);
+// For a pause or a limit that LastKnown keeps in effect. "rowq COMMAND" ends it.
+[[nodiscard]] std::string warning_about_missing_row(
+    std::string_view what, const std::string& queue, std::string_view table,
+    std::string_view command);
 
 // Whether an error of SharedState means that the control tables are missing or not permitted.
 [[nodiscard]] bool is_unavailable(const Error& error) noexcept;
-// Whether the error comes from an outage, a failover, a lock or the shutdown, and so needs no remedy.
-[[nodiscard]] bool is_outage(const Error& error) noexcept;
 
 // Only the const methods may be called concurrently. All methods throw Error if the database fails or refuses.
 class SharedState {
@@ -95,16 +86,16 @@ public:
     // The GRANT statements that a worker needs, without the user.
     [[nodiscard]] std::string grants() const { return schema_.statements().grant_shared_state(); }
 
-    // Includes the pauses and limits of earlier calls whose rows are gone; see LastKnown.
-    [[nodiscard]] Directives directives(PolledRead* polled = nullptr);
+    // Includes the pauses of earlier calls whose rows are gone; see LastKnown. The `questions` share the round trip.
+    [[nodiscard]] Directives directives(
+        notify::PolledRead* polled = nullptr, std::vector<db::Call> questions = {});
     // An empty queue name stands for the whole table.
     void pause(const std::string& queue) const;
     void resume(const std::string& queue) const; // for the whole table, ends every pause
-    [[nodiscard]] LimitStore limit_store() const { return {database_, limit_sql_, limits_}; }
     // The declarations from which the stored limits, schedules and death hooks come.
-    [[nodiscard]] DigestsBySubject declarations(PolledRead* polled = nullptr) const;
-    [[nodiscard]] Timestamp now() const;                     // by the database's clock
-    void set_history(const HistorySettings& settings) const; // replaces those of its queue
+    [[nodiscard]] DigestsBySubject declarations(notify::PolledRead* polled = nullptr) const;
+    [[nodiscard]] Timestamp now() const; // by the database's clock
+    void set_history(const std::string& queue, const std::string& encoded_settings) const;
     void add_request(const CancelRequest& request);
     [[nodiscard]] std::vector<CancelRequest> requests() const; // reads no other table
     void remove_request(const std::string& id) const;
@@ -125,24 +116,24 @@ public:
     [[nodiscard]] std::map<Timestamp, Counters> counters(
         const std::optional<std::string>& queue, Timestamp since);
 
-private:
-    using KnownPauses = LastKnown<std::string, Pause>; // by queue
-
-    void update_pauses(const KnownPauses::Rows& rows, Directives& found);
+    // For the statements of other features.
     [[nodiscard]] db::Result read(db::Call call) const;
     // Commits the calls together, and returns the number of rows that the last one changed.
     std::int64_t write(const std::vector<db::Call>& calls) const;
     // For heartbeats and maintenance leases, which are soon written again, and must go on without a standby.
     void write_transient(const std::vector<db::Call>& calls) const;
+
+private:
+    using KnownPauses = LastKnown<std::string, Pause>; // by queue
+
+    void update_pauses(const KnownPauses::Rows& rows, Directives& found);
     void write_with_counters(db::Call call, const CountersByQueue& counters) const;
 
     db::Database& database_;
     db::RunOptions limits_;
     Schema schema_;
     sql::SharedStateSql sql_{schema_.statements()};
-    std::shared_ptr<const sql::LimitSql> limit_sql_;
     KnownPauses known_pauses_;
-    KnownLimits known_limits_;
     std::int64_t table_pause_changed_ms_ = 0; // the latest that has been read
 };
 

@@ -1,13 +1,14 @@
 #include "features/control/table_agent.hpp"
 
-#include "features/control/heartbeat.hpp"
-#include "features/control/installation.hpp"
-#include "features/control/job_canceller.hpp"
 #include "core/engine/preflight/registration.hpp"
 #include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/db/errors.hpp"
 #include "core/storage/query/bind.hpp"
 #include "core/storage/sql/dialect.hpp"
 #include "core/storage/sql/text.hpp"
+#include "features/control/heartbeat.hpp"
+#include "features/control/installation.hpp"
+#include "features/control/job_canceller.hpp"
 
 #include <rowq/broker.hpp>
 #include <rowq/version.hpp>
@@ -18,12 +19,9 @@
 #include <algorithm>
 #include <utility>
 
-namespace rowq::detail::broker {
+namespace rowq::detail::control {
 
 using namespace std::chrono_literals;
-
-// How often to look for control tables that do not exist yet.
-constexpr std::chrono::seconds search_interval{3};
 
 bool QueueNames::match(const std::string& queue, const std::string& name) {
     if (name == queue) return true;
@@ -44,48 +42,9 @@ std::string QueueNames::Collation::folded(std::string_view name) const {
     return ignores_case ? sql::lower(name) : std::string(name);
 }
 
-void LimitAgent::apply(std::span<const Limit> limits, const control::LimitStore& store) {
-    problem_.reset();
-    std::vector<WorkerProblem> problems;
-    for (auto* consumer : consumers_) {
-        const auto& queue = consumer->queue();
-        const auto selected = admission::select_limits(queue, limits, [&](const std::string& name) {
-            return names_.match(consumer->config().queue, name);
-        });
-        if (selected.stop_all()) {
-            problem_ = queue.located(Error(ErrorCode::invalid_config, selected.problem));
-            problems.push_back({"limit_unenforceable", selected.problem, consumer->config().queue});
-        }
-        for (const auto& name : selected.closed_queues)
-            problems.push_back({"limit_unenforceable", selected.problem, name});
-        if (!consumer->set_limits(selected, store.statements())) continue;
-        if (!selected.closed_queues.empty())
-            consumer->reporter().warn(selected.problem + "; until then, that queue's jobs wait");
-        if (std::ranges::none_of(selected.all, &Limit::per_partition_key) || !queue.key_plans)
-            continue;
-        if (queue.table.fair()) continue; // that warns at startup
-        if (const auto& advice = queue.key_plans.value().index_advice; !advice.empty())
-            consumer->reporter().warn(advice);
-    }
-    const std::lock_guard lock(problems_mutex_);
-    problems_ = std::move(problems);
-}
-
-std::vector<WorkerProblem> LimitAgent::problems() const {
-    const std::lock_guard lock(problems_mutex_);
-    return problems_;
-}
-
-void LimitAgent::check_enforceable() const {
-    if (problem_) throw Error(*problem_);
-}
-
 namespace {
 
 constexpr std::chrono::minutes pruning_interval{1};
-constexpr std::chrono::seconds history_pruning_interval{10};
-// Pruning comes this long after a poll, so that the two can take turns on one connection.
-constexpr std::chrono::milliseconds between_polls{600};
 
 // The statements give up soon, to free their connections and to try again on other ones.
 db::RunOptions agent_limits(const db::Database& database) {
@@ -163,8 +122,9 @@ void add_subscription(WorkerInfo& worker, const consume::Consumer& consumer) {
 } // namespace
 
 TableAgent::TableAgent(
-    const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
-    WorkerInfo identity, std::vector<consume::Consumer*> consumers)
+    const runtime::Runtime& runtime, const std::shared_ptr<notify::TablePoll>& poll,
+    WorkerInfo identity, std::vector<consume::Consumer*> consumers,
+    std::span<const MakeAgentPart> make_parts)
     : consumers_(std::move(consumers)),
       probe_(with_queue_column(consumers_)),
       statement_limits_(agent_limits(queue_.database)),
@@ -178,7 +138,7 @@ TableAgent::TableAgent(
               read_directives(now);
               return directives_.repeat(&reading_);
           },
-          {control::sync_interval, control::sync_interval}),
+          {sync_interval, sync_interval}),
       interrupting_(runtime, [this](Time now) { return interrupt_cancelled_jobs(now); }),
       completing_(
           runtime,
@@ -193,33 +153,39 @@ TableAgent::TableAgent(
               if (!attempt("write a heartbeat", send)) return runtime::never;
               write_lease(now);
               // The next reading of the directives wakes this service sooner, unless it fails.
-              return now + control::sync_interval + control::TablePoll::max_delay;
+              return now + sync_interval + notify::TablePoll::max_delay;
           }),
       pruning_(runtime, [this](Time now) { return prune(now); }),
-      keeping_history_(runtime, [this](Time now) { return keep_history(now); }),
       signing_off_(runtime, [this](Time now) {
-          for (auto* service : {&completing_, &heartbeats_, &keeping_history_}) service->stop();
+          for (auto* service : {&completing_, &heartbeats_}) service->stop();
+          for (auto* service : services_of_parts_) service->stop();
           attempt("cancel a job", [&](const auto& tables) { complete_requests(tables); });
           attempt("write a heartbeat", [&](const auto& tables) {
               collect_counters();
               tables.sign_off(identity_.id, unreported_);
           });
-          recorder_.flush(2s);
+          for (const auto& part : parts_) part->sign_off();
           write_lease(now);
           for (auto* service : {&reading_, &interrupting_, &pruning_}) service->stop();
           signed_off_.set_value();
           return runtime::never;
       }) {
-    for (auto* consumer : consumers_) consumer->supervisor().watch(requests_);
+    for (const auto& make_part : make_parts) {
+        auto* const service = parts_.emplace_back(make_part(*this))->service();
+        if (service != nullptr) services_of_parts_.push_back(service);
+    }
+    for (auto* consumer : consumers_)
+        consumer->supervisor().watch(cancels_of(*consumer, requests_));
     read_directives(queue_.timeline.now());
-    limits_.check_enforceable();
+    for (const auto& part : parts_) part->check_start();
 }
 
 // All but reading_ wait for a wake-up, which comes when there are control tables.
 void TableAgent::start() {
     reading_.start(directives_.repeat(&reading_));
-    for (auto* service : {&interrupting_, &completing_, &heartbeats_, &pruning_, &keeping_history_})
+    for (auto* service : {&interrupting_, &completing_, &heartbeats_, &pruning_})
         service->start(runtime::never);
+    for (auto* service : services_of_parts_) service->start(runtime::never);
 }
 
 std::future<void> TableAgent::sign_off() {
@@ -232,27 +198,25 @@ std::future<void> TableAgent::sign_off() {
 // The services wake each other, so all of them stop before any is destroyed.
 void TableAgent::stop() noexcept {
     for (auto* service :
-         {&signing_off_, &reading_, &interrupting_, &completing_, &heartbeats_, &pruning_,
-          &keeping_history_})
+         {&signing_off_, &reading_, &interrupting_, &completing_, &heartbeats_, &pruning_})
         service->stop();
+    for (auto* service : services_of_parts_) service->stop();
 }
 
 void TableAgent::read_directives(Time now) try {
     if (start_ != Start::done && waits_for_restore()) return;
-    if (access_ == control::TableAccess::missing && now >= next_search_) {
+    if (access_ == TableAccess::missing && now >= next_search_) {
         access_ = shared_.locate();
         next_search_ = now + search_interval;
     }
-    if (access_ == control::TableAccess::missing) return; // reading reports a missing privilege
-    auto directives = shared_.directives(&directives_);
-    limits_.apply(directives.limits, shared_.limit_store());
+    if (access_ == TableAccess::missing) return; // reading reports a missing privilege
+    auto directives = read_with_parts();
     lease_.observe(std::move(directives.leases), directives_.asked_at());
-    recorder_.configure(shared_.schema().statements(), directives.history);
     const bool has_requests = !directives.requests.empty();
     requests_->store(std::move(directives.requests), directives_.asked_at());
     if (!has_control_tables()) {
-        requests_->set_tables(std::make_shared<const control::SharedState>(shared_));
-        keeping_history_.wake();
+        requests_->set_tables(std::make_shared<const SharedState>(shared_));
+        for (auto* service : services_of_parts_) service->wake();
         pruning_.wake(now + between_polls);
     }
     interrupting_.wake();
@@ -260,15 +224,30 @@ void TableAgent::read_directives(Time now) try {
     apply(directives);
     heartbeats_.wake();
 } catch (const Error& error) {
-    if (!control::is_unavailable(error)) throw;
+    if (!is_unavailable(error)) throw;
     lose_control_tables(error);
+}
+
+Directives TableAgent::read_with_parts() {
+    std::vector<db::Call> questions;
+    std::vector<bool> has_asked;
+    for (const auto& part : parts_) {
+        const auto* const question = part->question(shared_);
+        has_asked.push_back(question != nullptr);
+        if (question != nullptr) questions.push_back(db::make_call(*question));
+    }
+    auto directives = shared_.directives(&directives_, std::move(questions));
+    const auto* answer = directives.answers.data();
+    for (std::size_t i = 0; i < parts_.size(); ++i)
+        parts_[i]->apply(shared_, directives, has_asked[i] ? answer++ : nullptr);
+    return directives;
 }
 
 // A user who may read only some of the tables lacks a grant, as after a migration that has added one.
 // Starting regardless would ignore the pauses and limits that the user is meant to obey.
 void TableAgent::lose_control_tables(const Error& error) {
     const bool may_read_pauses =
-        std::exchange(access_, control::TableAccess::missing) == control::TableAccess::readable;
+        std::exchange(access_, TableAccess::missing) == TableAccess::readable;
     requests_->set_tables(nullptr);
     if (error.cause() == ErrorCause::permission_denied) {
         if (may_read_pauses && !has_directives_)
@@ -289,13 +268,13 @@ void TableAgent::lose_control_tables(const Error& error) {
         "find", fmt::format(
                     "a control table is missing, so this process keeps to the pauses and limits "
                     "that it last read: unless a dump is being restored, run \"{}\"",
-                    control::command_for("migrate", table_name())));
+                    preflight::command_for("migrate", table_name())));
 }
 
 // A process that has just started has no earlier directives to keep to.
 bool TableAgent::waits_for_restore() {
-    control::Schema schema(queue_.database, table_name());
-    const auto found = control::inspect(schema);
+    Schema schema(queue_.database, table_name());
+    const auto found = inspect(schema);
     const bool waits = !found.gap.empty() && (found.exists || start_ == Start::waiting);
     start_ = waits ? Start::waiting : Start::done;
     if (!waits) return false;
@@ -303,12 +282,12 @@ bool TableAgent::waits_for_restore() {
         "start", fmt::format(
                      "{}, so this process cannot know its pauses and limits, "
                      "and starts no job: finish restoring the dump, or run \"{}\"",
-                     found.gap, control::command_for("migrate", table_name())));
+                     found.gap, preflight::command_for("migrate", table_name())));
     for (auto* consumer : consumers_) consumer->set_paused(true);
     return true;
 }
 
-void TableAgent::apply(const control::Directives& directives) {
+void TableAgent::apply(const Directives& directives) {
     Names paused;
     for (const auto& text : directives.warnings) consumers_.front()->reporter().warn(text);
     for (const auto& pause : directives.pauses) paused.insert(pause.queue.value_or(""));
@@ -329,19 +308,19 @@ bool TableAgent::is_paused(const std::string& queue, const Names& paused) {
 // Sends a statement only if the reading of the directives is late.
 TableAgent::Time TableAgent::interrupt_cancelled_jobs(Time now) {
     const bool watches = attempt("read the cancel requests", [&](const auto&) {
-        requests_->refresh(now - control::max_request_age);
+        requests_->refresh(now - max_request_age);
         if (requests_->known()->empty()) return;
         completing_.wake();
         for (auto* consumer : consumers_) consumer->supervisor().interrupt_cancelled();
     });
     if (!watches) return runtime::never;
-    const Time stale_at = std::min(now, requests_->read_at()) + control::max_request_age;
-    return stale_at > now ? stale_at : now + control::max_request_age;
+    const Time stale_at = std::min(now, requests_->read_at()) + max_request_age;
+    return stale_at > now ? stale_at : now + max_request_age;
 }
 
 // Takes the requests in turn, so that those that keep failing do not starve the others, and limits
 // the time, because thousands may wait for jobs in flight.
-void TableAgent::complete_requests(const control::SharedState& tables) {
+void TableAgent::complete_requests(const SharedState& tables) {
     const auto deadline = runtime::Deadline::after(250ms);
     const auto requests = requests_->known();
     for (auto left = requests->size(); left > 0 && !deadline.has_passed(); --left)
@@ -350,10 +329,9 @@ void TableAgent::complete_requests(const control::SharedState& tables) {
 
 // Only a subscription to the job's queue knows how its jobs are claimed, so a request for an
 // unfinished job of another queue is left to that queue's workers.
-void TableAgent::complete(
-    const control::CancelRequest& request, const control::SharedState& tables) {
+void TableAgent::complete(const CancelRequest& request, const SharedState& tables) {
     const auto canceller_of = [&](const consume::Consumer& consumer, sql::CancelEffect effect) {
-        return control::QueueCanceller(
+        return QueueCanceller(
             consumer.queue(), consumer.config().table, effect, consumer.config().effects,
             consumer.config().recorder, statement_limits_);
     };
@@ -377,23 +355,21 @@ void TableAgent::complete(
 }
 
 // Sends one if its interval has passed, jobs are running or the status has changed.
-void TableAgent::send_heartbeat(const control::SharedState& tables, Time now) {
+void TableAgent::send_heartbeat(const SharedState& tables, Time now) {
     constexpr std::size_t max_problems = 100;
     const bool is_due = now >= next_heartbeat_;
     if (policies_.is_due(now)) {
         attempt("check for row-level security", [&](const auto&) { read_row_security(); });
-        policies_.repeat(nullptr, control::heartbeat_interval);
+        policies_.repeat(nullptr, heartbeat_interval);
     }
     WorkerInfo worker = identity_;
     worker.stopping = stopping_;
-    worker.problems = limits_.problems();
     if (!row_security_.empty()) worker.problems.push_back({"row_security", row_security_});
-    if (auto problem = history_problem(); !problem.empty())
-        worker.problems.push_back({"history_unwritable", std::move(problem)});
+    for (const auto& part : parts_) part->add_problems(worker.problems);
     for (const auto* consumer : consumers_) add_subscription(worker, *consumer);
     if (worker.problems.size() > max_problems) worker.problems.resize(max_problems);
     worker.heartbeat_at = worker.started_at; // a fixed time, to compare statuses
-    auto status = control::encode_status(worker);
+    auto status = encode_status(worker);
     const bool runs_jobs = std::ranges::any_of(
         worker.subscriptions, [](const auto& one) { return !one.running.empty(); });
     if (!is_due && !runs_jobs && status == last_status_) return;
@@ -409,7 +385,7 @@ void TableAgent::send_heartbeat(const control::SharedState& tables, Time now) {
     unreported_.clear();
     last_status_ = std::move(status);
     // The margin keeps it from missing its tick.
-    if (is_due) next_heartbeat_ = now + control::heartbeat_interval - 500ms;
+    if (is_due) next_heartbeat_ = now + heartbeat_interval - 500ms;
 }
 
 // A process that is about to end must neither wait for a holder nor make others wait. Under row-level
@@ -423,87 +399,41 @@ void TableAgent::write_lease(Time now) {
     });
 }
 
-TableAgent::Time TableAgent::keep_history(Time now) {
-    if (!has_control_tables()) return runtime::never;
-    recorder_.confirm_time();
-    recorder_.flush(250ms);
-    if (recorder_.dropped() > 0)
-        warn_once(
-            "keep records",
-            "the history lacks some runs, because the database has rejected their records, or was unable to take them for too long");
-    if (const auto error = recorder_.error()) {
-        if (!control::is_outage(*error)) warn_once("write the history", history_problem());
-        // Each attempt puts an error into the server's log. A full disk, however, calls for pruning.
-        if (control::is_unavailable(*error)) return now + search_interval;
-    }
-    const Time next_flush = keeping_history_.next_tick(control::sync_interval);
-    if (!directives_.poll().maintains()) return next_flush;
-    if (now < next_history_pruning_) return std::min(next_flush, next_history_pruning_);
-    bool has_more = false;
-    attempt("prune the history", [&](const auto&) {
-        try {
-            has_more = history_pruner_.prune();
-        } catch (const Error& error) {
-            if (error.code() != ErrorCode::schema)
-                throw; // the first record reports a missing table
-        }
-    });
-    // A backlog leaves the connection free for half of the time.
-    if (has_more) return queue_.timeline.after_rest(queue_.timeline.now() - now);
-    next_history_pruning_ = keeping_history_.next_tick(history_pruning_interval) + between_polls;
-    return next_flush;
-}
-
-std::string TableAgent::history_problem() const {
-    const auto error = recorder_.error();
-    if (!error) return {};
-    const auto tables = requests_->tables();
-    std::string hint;
-    if (error->code() == ErrorCode::schema)
-        hint = fmt::format("; run \"{}\"", control::command_for("migrate", table_name()));
-    if (error->cause() == ErrorCause::permission_denied && tables) hint = "; " + tables->grants();
-    return fmt::format(
-        "cannot write {}, so jobs finish without a record: {}{}", sql::history_table, error->what(),
-        hint);
-}
-
 // A policy causes no error, and can be enabled at any time.
 void TableAgent::read_row_security() {
     const auto select = queue_.dialect.row_security(queue_.table);
     if (!select) return;
     const auto found = policies_.read({query::bind(*select, {})}, statement_limits_).front();
-    recorder_.set_row_security(found.rows() > 0);
+    for (const auto& part : parts_) part->set_row_security(found.rows() > 0);
     row_security_ = found.rows() == 0 ? "" : as_text(found.at(0, 0)).value_or("");
 }
 
 void TableAgent::collect_counters() {
     for (auto* consumer : consumers_) {
         const auto counted = consumer->reporter().take_counters();
-        if (counted != control::Counters{}) unreported_[consumer->config().queue] += counted;
+        if (counted != Counters{}) unreported_[consumer->config().queue] += counted;
     }
 }
 
 TableAgent::Time TableAgent::prune(Time now) {
     if (!has_control_tables()) return runtime::never;
     if (now < next_pruning_) return next_pruning_;
-    if (!directives_.poll().maintains()) return pruning_.next_tick(control::sync_interval);
+    if (!maintains()) return pruning_.next_tick(sync_interval);
     next_pruning_ = pruning_.next_tick(pruning_interval) + between_polls;
     attempt("delete old heartbeats", [&](const auto& tables) { tables.prune(); });
-    attempt("delete the old usage of limits", [&](const auto& tables) {
-        tables.limit_store().prune_usage();
-    });
+    for (const auto& part : parts_) part->prune();
     return next_pruning_;
 }
 
 // Claims report outages and table locks, so this stays silent about them.
 bool TableAgent::attempt(
-    std::string_view action, const std::function<void(const control::SharedState&)>& work) {
+    std::string_view action, const std::function<void(const SharedState&)>& work) {
     const auto tables = requests_->tables();
     if (!tables) return false;
     try {
         work(*tables);
     } catch (const Error& error) {
-        if (control::is_outage(error)) return true;
+        if (db::is_outage(error)) return true;
         const auto hint =
             error.cause() == ErrorCause::permission_denied ? "; " + tables->grants() : "";
         warn_once(action, fmt::format("cannot {}: {}{}", action, error.what(), hint));
@@ -518,4 +448,4 @@ void TableAgent::warn_once(std::string_view action, const std::string& text) {
     consumers_.front()->reporter().warn(text);
 }
 
-} // namespace rowq::detail::broker
+} // namespace rowq::detail::control

@@ -2,13 +2,12 @@
 #pragma once
 
 #include "core/engine/consume/consumer.hpp"
-#include "features/control/cancel_requests.hpp"
-#include "features/control/maintenance_lease.hpp"
-#include "features/control/shared_state.hpp"
-#include "features/history/pruner.hpp"
 #include "core/foundation/runtime/service.hpp"
 #include "core/model/table/description.hpp"
 #include "core/storage/db/database.hpp"
+#include "features/control/cancel_requests.hpp"
+#include "features/control/maintenance_lease.hpp"
+#include "features/control/shared_state.hpp"
 
 #include <atomic>
 #include <functional>
@@ -21,7 +20,7 @@
 #include <string_view>
 #include <vector>
 
-namespace rowq::detail::broker {
+namespace rowq::detail::control {
 
 // Compares queue names as a table's queue column does.
 // A pause or limit must match a queue's name as claims do, which on MySQL often ignores case and
@@ -52,41 +51,55 @@ private:
     std::optional<Collation> collation_;
 };
 
-// Passes the limits in the control tables to a broker's subscriptions to one table.
-// Not thread safe.
-class LimitAgent {
+// A later feature's share in the work of a TableAgent, which owns it. It thereby needs no round trip, no heartbeat
+// and no search for the control tables of its own. Each call does nothing by default.
+class AgentPart {
 public:
-    // `consumers` is not empty, and outlives the agent.
-    LimitAgent(std::span<consume::Consumer* const> consumers, QueueNames& names)
-        : consumers_(consumers), names_(names) {}
+    virtual ~AgentPart() = default;
 
-    void apply(std::span<const Limit> limits, const control::LimitStore& store);
-    // Throws `invalid_config` if a subscription cannot enforce one of its limits.
-    void check_enforceable() const;
-    [[nodiscard]] std::vector<WorkerProblem> problems() const; // thread safe
+    // Each reading of the directives asks for a statement to send along, and then calls apply() with its
+    // result. Both are null if the part has no question. The first reading precedes the first claim.
+    [[nodiscard]] virtual const db::Query* question(const SharedState& /*tables*/) {
+        return nullptr;
+    }
+    virtual void apply(
+        const SharedState& /*tables*/, const Directives& /*directives*/,
+        const db::Result* /*answer*/) {}
+    virtual void check_start() const {} // follows the first reading; throws Error to refuse
 
-private:
-    std::span<consume::Consumer* const> consumers_;
-    QueueNames& names_;
-    std::optional<Error> problem_;
-    mutable std::mutex problems_mutex_;
-    std::vector<WorkerProblem> problems_;
+    // These are called on other threads.
+    virtual void set_row_security(bool /*is_enabled*/) {}
+    virtual void add_problems(std::vector<WorkerProblem>& /*problems*/) const {} // to a heartbeat
+    virtual void prune() {}    // once a minute, in the process that maintains the table
+    virtual void sign_off() {} // follows the last heartbeat
+
+    // Null, or a service that the agent wakes when the control tables appear, and stops before it signs off.
+    [[nodiscard]] virtual runtime::Service* service() noexcept { return nullptr; }
 };
 
-// Runs six services, so that a statement or an observer that blocks one delays no other. They read
+class TableAgent;
+using MakeAgentPart = std::function<std::unique_ptr<AgentPart>(TableAgent& agent)>;
+
+// Runs five services, so that a statement or an observer that blocks one delays no other. They read
 // the directives, interrupt cancelled jobs, complete the cancel requests for jobs that no worker
-// holds, send heartbeats, prune, and keep the history. Each has its own members; they share only thread-safe ones.
+// holds, send heartbeats, and prune. Each has its own members; they share only thread-safe ones.
 class TableAgent {
 public:
     using Time = runtime::Time;
 
+    // How often to look for control tables that do not exist yet.
+    static constexpr std::chrono::seconds search_interval{3};
+    // Pruning comes this long after a poll, so that the two can take turns on one connection.
+    static constexpr std::chrono::milliseconds between_polls{600};
+
     // Applies the current directives, so that no paused or cancelled job starts. Throws Error if
-    // they cannot be read, or if a subscription cannot enforce one of its limits.
+    // they cannot be read, or if a part refuses.
     //
     // `consumers` is not empty, and they outlive the agent.
     TableAgent(
-        const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
-        WorkerInfo identity, std::vector<consume::Consumer*> consumers);
+        const runtime::Runtime& runtime, const std::shared_ptr<notify::TablePoll>& poll,
+        WorkerInfo identity, std::vector<consume::Consumer*> consumers,
+        std::span<const MakeAgentPart> make_parts);
     ~TableAgent() { stop(); }
     TableAgent(const TableAgent&) = delete;
     TableAgent& operator=(const TableAgent&) = delete;
@@ -105,52 +118,54 @@ public:
     [[nodiscard]] std::future<void> sign_off();
     void stop() noexcept;
 
+    // For the parts. All but queue_names() are thread safe.
+    [[nodiscard]] std::span<consume::Consumer* const> consumers() const noexcept {
+        return consumers_;
+    }
+    [[nodiscard]] QueueNames& queue_names() noexcept { return queue_names_; } // only in apply()
+    [[nodiscard]] std::shared_ptr<const SharedState> tables() const { return requests_->tables(); }
+    [[nodiscard]] bool maintains() const noexcept { return directives_.poll().maintains(); }
+    // Runs `work` if there are control tables, and returns whether there are. Reports its error,
+    // once for each `action`.
+    bool attempt(std::string_view action, const std::function<void(const SharedState&)>& work);
+    void warn_once(std::string_view action, const std::string& text);
+
 private:
     using Names = std::set<std::string, std::less<>>;
 
     // While there are no control tables, looks for them at a lower rate. The previous directives
     // stay in effect whenever they cannot be read.
     void read_directives(Time now);
+    [[nodiscard]] Directives read_with_parts();
     void lose_control_tables(const Error& error);
     // Pauses the consumers and returns true while the control tables look half restored.
     [[nodiscard]] bool waits_for_restore();
-    void apply(const control::Directives& directives);
+    void apply(const Directives& directives);
     [[nodiscard]] bool is_paused(const std::string& queue, const Names& paused);
     [[nodiscard]] Time interrupt_cancelled_jobs(Time now);
-    void complete_requests(const control::SharedState& tables);
-    void complete(const control::CancelRequest& request, const control::SharedState& tables);
-    void send_heartbeat(const control::SharedState& tables, Time now);
+    void complete_requests(const SharedState& tables);
+    void complete(const CancelRequest& request, const SharedState& tables);
+    void send_heartbeat(const SharedState& tables, Time now);
     void write_lease(Time now);
     void collect_counters();
     void read_row_security();
-    [[nodiscard]] Time keep_history(Time now);
-    [[nodiscard]] std::string history_problem() const;
     [[nodiscard]] Time prune(Time now);
-
-    // Runs `work` if there are control tables, and returns whether there are. Reports its error,
-    // once for each `action`.
-    bool attempt(
-        std::string_view action, const std::function<void(const control::SharedState&)>& work);
-    void warn_once(std::string_view action, const std::string& text);
 
     const std::vector<consume::Consumer*> consumers_;
     const claim::Queue& queue_ = consumers_.front()->queue();
     const consume::Consumer& probe_; // one whose description has the queue column, if any has
     const db::RunOptions statement_limits_;
-    const std::shared_ptr<control::CancelRequests> requests_ =
-        std::make_shared<control::CancelRequests>();
-    history::Recorder& recorder_ = *consumers_.front()->config().recorder;
+    const std::shared_ptr<CancelRequests> requests_ = std::make_shared<CancelRequests>();
     std::atomic<bool> stopping_ = false;
     std::mutex warned_mutex_;
     std::set<std::string_view> warned_;
 
     // For reading_.
-    control::SharedState shared_{queue_.database, queue_.table.name(), statement_limits_};
+    SharedState shared_{queue_.database, queue_.table.name(), statement_limits_};
     QueueNames queue_names_{queue_.database, probe_.config().table, statement_limits_};
-    LimitAgent limits_{consumers_, queue_names_};
-    control::TableAccess access_ = control::TableAccess::missing;
+    TableAccess access_ = TableAccess::missing;
     bool has_directives_ = false;
-    control::PolledRead directives_;
+    notify::PolledRead directives_;
     enum class Start : std::uint8_t { unchecked, waiting, done };
     Start start_ = Start::unchecked;
     Time next_search_{};
@@ -162,22 +177,19 @@ private:
     // For heartbeats_.
     const WorkerInfo identity_;
     std::string last_status_; // of the last heartbeat, without its times
-    control::CountersByQueue unreported_;
+    CountersByQueue unreported_;
     Time next_heartbeat_{};
-    control::PolledRead policies_;
+    notify::PolledRead policies_;
     std::string row_security_; // the policies that restrict this process, if any
 
     // For pruning_.
     Time next_pruning_{};
 
-    // For keeping_history_.
-    history::Pruner history_pruner_{queue_.database, recorder_};
-    Time next_history_pruning_{};
-
-    control::MaintenanceLease lease_;
+    MaintenanceLease lease_;
+    std::vector<std::unique_ptr<AgentPart>> parts_;
+    std::vector<runtime::Service*> services_of_parts_;
     std::promise<void> signed_off_;
-    runtime::Service reading_, interrupting_, completing_, heartbeats_, pruning_, keeping_history_,
-        signing_off_;
+    runtime::Service reading_, interrupting_, completing_, heartbeats_, pruning_, signing_off_;
 };
 
-} // namespace rowq::detail::broker
+} // namespace rowq::detail::control

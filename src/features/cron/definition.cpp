@@ -1,9 +1,9 @@
 #include "features/cron/definition.hpp"
 
-#include "features/cron/timing.hpp"
 #include "core/foundation/base/json_object.hpp"
 #include "core/foundation/base/stable_hash.hpp"
 #include "core/foundation/base/value_conversions.hpp"
+#include "features/cron/timing.hpp"
 
 #include <rowq/error.hpp>
 #include <rowq/internal/text.hpp>

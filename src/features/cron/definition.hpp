@@ -27,4 +27,8 @@ void check_schedule(const Schedule& schedule);
 // A hash of all fields but the name; see control/declarations.hpp.
 [[nodiscard]] std::string digest_of(const Schedule& schedule);
 
+[[nodiscard]] inline std::string schedule_subject(const std::string& name) {
+    return "schedule:" + name;
+}
+
 } // namespace rowq::detail::cron

@@ -1,8 +1,8 @@
 #include "features/cron/schedule_changes.hpp"
 
+#include "core/foundation/runtime/deadline.hpp"
 #include "features/cron/definition.hpp"
 #include "features/cron/due_runs.hpp"
-#include "core/foundation/runtime/deadline.hpp"
 
 #include <rowq/internal/text.hpp>
 

@@ -1,8 +1,8 @@
 #include "features/cron/schedule_runner.hpp"
 
-#include "features/control/shared_state.hpp"
 #include "core/foundation/base/backoff.hpp"
 #include "core/foundation/base/worker_name.hpp"
+#include "features/control/shared_state.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -90,7 +90,7 @@ bool will_pass(const Error& error) {
 
 ScheduleRunner::ScheduleRunner(
     const runtime::Runtime& runtime, db::Database& database, const Clock& clock,
-    std::string_view table, const std::shared_ptr<control::TablePoll>& poll, Declarations declared,
+    std::string_view table, const std::shared_ptr<notify::TablePoll>& poll, Declarations declared,
     Callbacks callbacks)
     : clock_(clock),
       declared_(std::move(declared)),
@@ -116,7 +116,7 @@ ScheduleRunner::Time ScheduleRunner::step(Time now) try {
     next_run_ =
         plan.next_in ? upcoming_.answered_at() + std::min(*plan.next_in, horizon) : runtime::never;
     expects_runs_ =
-        plan.next_in && *plan.next_in <= control::sync_interval + control::TablePoll::max_delay;
+        plan.next_in && *plan.next_in <= control::sync_interval + notify::TablePoll::max_delay;
     return expects_runs_ ? next_run() : upcoming_.repeat(&service_, poll_period_);
 } catch (const std::exception& error) {
     warn_once(fmt::format("cannot run the schedules: {}", error.what()));

@@ -1,8 +1,8 @@
 // Enqueues the jobs of one table's schedules when they are due.
 #pragma once
 
-#include "features/cron/schedule_changes.hpp"
 #include "core/foundation/runtime/service.hpp"
+#include "features/cron/schedule_changes.hpp"
 
 #include <rowq/clock.hpp>
 
@@ -71,7 +71,7 @@ public:
         std::function<bool()> may_have_schedules; // nothing is sent while this returns false
         // The description with which to insert a schedule's jobs. It must outlive the runner.
         std::function<const TableSpec&(const Schedule&)> description;
-        PushEffectsByTable effects;
+        workflow::PushEffectsByTable effects;
         std::function<void(std::string_view queue, std::size_t jobs)> enqueued;
         std::function<void(std::string_view text)> warn;
     };
@@ -79,7 +79,7 @@ public:
     // Does not connect. `database` and `clock` must outlive the runner.
     ScheduleRunner(
         const runtime::Runtime& runtime, db::Database& database, const Clock& clock,
-        std::string_view table, const std::shared_ptr<control::TablePoll>& poll,
+        std::string_view table, const std::shared_ptr<notify::TablePoll>& poll,
         Declarations declared, Callbacks callbacks);
 
     // Stopping it lets the current transaction finish, but starts no other.
@@ -104,7 +104,7 @@ private:
     const Declarations declared_;
     const Callbacks callbacks_;
     ScheduleStore store_;
-    control::PolledRead upcoming_;
+    notify::PolledRead upcoming_;
     // Read again after a failure, to follow schema changes.
     std::map<const TableSpec*, ScheduledJobs> jobs_;
     RunPlanner planner_;

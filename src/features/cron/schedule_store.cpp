@@ -1,9 +1,9 @@
 #include "features/cron/schedule_store.hpp"
 
-#include "features/cron/definition.hpp"
-#include "features/cron/timing.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/db/conflict_retry.hpp"
+#include "features/cron/definition.hpp"
+#include "features/cron/timing.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -97,7 +97,7 @@ ScheduleStore::Reading ScheduleStore::page(const std::string& after, std::size_t
     return read_rows(db::make_call(sql_.select_page, {after, static_cast<std::int64_t>(limit)}));
 }
 
-std::vector<UpcomingRun> ScheduleStore::upcoming(std::size_t limit, control::PolledRead* polled) {
+std::vector<UpcomingRun> ScheduleStore::upcoming(std::size_t limit, notify::PolledRead* polled) {
     const auto call = db::make_call(sql_.select_upcoming, {static_cast<std::int64_t>(limit)});
     const auto rows = polled != nullptr ? polled->read({call}, limits_).front() : read(call);
     std::vector<UpcomingRun> runs;

@@ -1,8 +1,8 @@
 // Reads and writes the rows of rowq_schedules that belong to one job table.
 #pragma once
 
-#include "features/control/schema.hpp"
 #include "core/engine/notify/table_poll.hpp"
+#include "features/control/schema.hpp"
 #include "features/cron/sql/schedules.hpp"
 
 #include <rowq/schedule.hpp>
@@ -54,7 +54,7 @@ public:
     [[nodiscard]] Reading page(const std::string& after, std::size_t limit);
     // The next runs of the first `limit` schedules that are not paused, in one query.
     [[nodiscard]] std::vector<UpcomingRun> upcoming(
-        std::size_t limit, control::PolledRead* polled = nullptr);
+        std::size_t limit, notify::PolledRead* polled = nullptr);
     // The schedules whose stored next run is not the first one after the present time. Reads all.
     [[nodiscard]] std::vector<UpcomingRun> ahead_of_clock();
     [[nodiscard]] ScheduleStats stats();

@@ -1,17 +1,17 @@
 #include "features/cron/scheduled_jobs.hpp"
 
 #include "core/engine/claim/open_queue.hpp"
-#include "features/control/registry.hpp"
-#include "features/cron/definition.hpp"
 #include "core/engine/publish/plain_push.hpp"
 #include "core/engine/publish/push_checks.hpp"
 #include "core/foundation/base/json_object.hpp"
 #include "core/foundation/base/stable_hash.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/query/bind.hpp"
-#include "features/cron/sql/schedules.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
 #include "core/storage/sql/states/job_view.hpp"
+#include "features/control/registry.hpp"
+#include "features/cron/definition.hpp"
+#include "features/cron/sql/schedules.hpp"
 
 #include <rowq/job_info.hpp>
 
@@ -70,7 +70,7 @@ JobTraits job_traits(const Schedule& schedule) {
 }
 
 ScheduledJobs::ScheduledJobs(
-    db::Database& database, TableSpec table, const PushEffectsByTable& effects,
+    db::Database& database, TableSpec table, const workflow::PushEffectsByTable& effects,
     db::RunOptions limits)
     : database_(database),
       dialect_(sql::dialect_for(database.kind())),
@@ -88,7 +88,7 @@ void ScheduledJobs::check(const Schedule& schedule) const {
     const auto reject_if = [](bool is_wrong, std::string_view why) {
         if (is_wrong) throw Error(ErrorCode::invalid_config, why);
     };
-    control::check_order_on_citus(database_, table_);
+    preflight::check_order_on_citus(database_, table_);
     check_destination(fitted_, false);
     check_payload(table_, encode_text_payload(schedule.payload).front());
     std::vector settings{settings_for(schedule, database_.timeline().wall_time())};

@@ -1,10 +1,11 @@
 // Inserts the jobs of schedules into a job table, and finds out whether they have finished.
 #pragma once
 
-#include "features/cron/due_runs.hpp"
 #include "core/engine/publish/push_target.hpp"
 #include "core/storage/db/database.hpp"
 #include "core/storage/sql/schema/catalog.hpp"
+#include "features/cron/due_runs.hpp"
+#include "features/workflow/push.hpp"
 
 #include <rowq/schedule.hpp>
 
@@ -20,7 +21,7 @@ class ScheduledJobs {
 public:
     // Reads the table's columns. Throws `schema` if the table or its payload column is missing.
     ScheduledJobs(
-        db::Database& database, TableSpec table, const PushEffectsByTable& effects,
+        db::Database& database, TableSpec table, const workflow::PushEffectsByTable& effects,
         db::RunOptions limits);
 
     // Throws `invalid_config` if the table cannot store the schedule's jobs as it defines them.

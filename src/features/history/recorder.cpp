@@ -1,11 +1,12 @@
 #include "features/history/recorder.hpp"
 
-#include "core/model/lifecycle/incarnation.hpp"
 #include "core/foundation/base/json_object.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/foundation/base/worker_name.hpp"
 #include "core/foundation/runtime/timeline.hpp"
+#include "core/model/lifecycle/incarnation.hpp"
 #include "core/storage/query/server_clock.hpp"
+#include "features/history/run_records.hpp"
 
 namespace rowq::detail::history {
 
@@ -68,42 +69,6 @@ bool may_reject_a_record(const Error& error) {
 
 } // namespace
 
-void Writes::add(const std::shared_ptr<Record>& record) {
-    if (!record) return;
-    record->was_sent = record->recorder->is_writable();
-    if (record->was_sent) records_.push_back(record);
-}
-
-std::vector<db::Call> Writes::calls() const {
-    std::map<const Recorder*, std::vector<const RunRecord*>> by_table;
-    for (const auto& record : records_) by_table[record->recorder].push_back(&record->run);
-    std::vector<db::Call> all;
-    for (const auto& [recorder, runs] : by_table)
-        std::ranges::move(
-            recorder->statements().insert(runs, recorder->writer_), std::back_inserter(all));
-    return all;
-}
-
-const db::OptionalWrites* Writes::optional() {
-    if (empty()) return nullptr;
-    optional_.calls = calls();
-    optional_.on_failure = [this](const Error& error) { failed(error); };
-    return &optional_;
-}
-
-void Writes::failed(const Error& error) const {
-    for (const auto& record : records_) {
-        record->was_sent = error.outcome_unknown();
-        record->recorder->write_failed(error);
-    }
-}
-
-void write_rest_later(const Records& records) {
-    for (const auto& record : records) {
-        if (!record->was_sent) record->recorder->write_later(std::move(record->run));
-    }
-}
-
 Recorder::Recorder(
     db::Database& database, std::shared_ptr<const Clock> clock, const TableSpec& table,
     const sql::Catalog& catalog)
@@ -121,9 +86,12 @@ void Recorder::set_row_security(bool is_enabled) {
     settings_.has_row_security = is_enabled;
 }
 
-void Recorder::configure(const sql::ControlSql& control, std::span<const HistorySettings> stored) {
+void Recorder::configure(
+    const sql::ControlSql& control, std::span<const std::string> encoded_settings) {
     const std::lock_guard lock(mutex_);
-    for (const auto& one : stored) settings_.stored[one.queue] = one;
+    for (const auto& text : encoded_settings) {
+        if (const auto one = decode_settings(text)) settings_.stored[one->queue] = *one;
+    }
     if (!statements_) statements_.emplace(control);
     may_have_records_ = settings_.may_have_records();
 }
@@ -147,13 +115,13 @@ std::shared_ptr<Record> Recorder::begin(
     const bool has_row_security = settings_.has_row_security;
     lock.unlock();
     if (kept.enabled != true) return nullptr;
-    auto record = std::make_shared<Record>(Record{
-        this,
-        {job.id, job.queue, job.kind, job.partition_key, job.unique_key, job.priority},
-        LogTail(static_cast<std::size_t>(kept.log_bytes.value()))});
+    auto record = std::make_shared<Record>(
+        *this,
+        RunRecord{job.id, job.queue, job.kind, job.partition_key, job.unique_key, job.priority},
+        LogTail(static_cast<std::size_t>(kept.log_bytes.value())));
     auto& run = record->run;
     run.worker = worker_;
-    run.incarnation = stored_incarnation(job.incarnation);
+    run.incarnation = lifecycle::stored_incarnation(job.incarnation);
     record->omits_errors = has_row_security && kept.log_bytes == 0;
     for (auto* key : {&run.partition_key, &run.unique_key}) {
         if (has_row_security && kept.payload_bytes == 0) key->reset();
@@ -172,13 +140,13 @@ void Recorder::finish(Record& record, RunOutcome outcome) {
     const auto now = clock_->now();
     needs_time_ = true;
     record.run.outcome = outcome;
-    record.run.log = record.log.text();
+    record.run.log = record.log_tail.text();
     const std::lock_guard lock(mutex_);
     last_time_ = now > last_time_ || now < last_time_ - 1s ? now : last_time_ + 1us;
     record.run.ended_at = last_time_;
 }
 
-Records Recorder::records_of(
+claim::Records Recorder::records_of(
     db::Transaction& in, const sql::TableSql& t, lifecycle::Event event, std::span<const Id> ids,
     const query::Inputs& inputs) {
     const auto outcome = lifecycle::recorded_as(event);
@@ -199,7 +167,7 @@ Records Recorder::records_of(
     const bool keeps_contents = outcome != RunOutcome::deleted;
     const auto select = sql::select_recorded_jobs(t, ids, keeps_contents ? *most_bytes + 1 : 0);
     auto rows = query::run_in(in)(query::bind(select, inputs));
-    Records records;
+    claim::Records records;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         auto job = query::read_claimed(select, rows, i).content;
         static_cast<void>(lifecycle::Marker::take_from(job.headers));
@@ -209,9 +177,16 @@ Records Recorder::records_of(
         const auto record = begin(t.table, job, keeps_contents ? max_bytes : 0);
         if (!record) continue;
         if (event == lifecycle::Event::move) record->run.error = inputs.destination;
-        finish(*records.emplace_back(record), *outcome);
+        finish(*record, *outcome);
+        records.push_back(record);
     }
     return records;
+}
+
+std::vector<db::Call> Recorder::inserts(std::span<const claim::Record* const> records) const {
+    std::vector<const RunRecord*> runs;
+    for (const auto* record : records) runs.push_back(&static_cast<const Record*>(record)->run);
+    return statements().insert(runs, writer_);
 }
 
 void Recorder::confirm_time() try {
@@ -220,7 +195,8 @@ void Recorder::confirm_time() try {
     return;
 }
 
-void Recorder::write_later(RunRecord run) {
+void Recorder::write_later(claim::Record& record) {
+    auto& run = static_cast<Record&>(record).run;
     const std::lock_guard lock(mutex_);
     if (backlog_.size() >= max_backlog_records || backlog_bytes_ >= max_backlog_bytes)
         ++dropped_;

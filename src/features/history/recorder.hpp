@@ -6,10 +6,8 @@
 // The backlog also takes the records of runs that end without a commit.
 #pragma once
 
-#include "features/history/log_tail.hpp"
+#include "core/engine/claim/settle/records.hpp"
 #include "features/history/settings.hpp"
-#include "core/model/lifecycle/transitions.hpp"
-#include "core/storage/query/bind.hpp"
 #include "features/history/sql/history.hpp"
 
 #include <rowq/clock.hpp>
@@ -19,46 +17,10 @@
 
 namespace rowq::detail::history {
 
-class Recorder;
-
-// A record on its way to the table. It belongs to one thread at a time.
-struct Record {
-    Recorder* recorder;
-    RunRecord run;
-    LogTail log;
-    bool was_sent = false;     // in the latest try of its transaction, and without an error
-    bool omits_errors = false; // even the first words of one may quote the job
-};
-using Records = std::vector<std::shared_ptr<Record>>;
-
-// The records of one try of a transaction. They may be of several tables.
-class Writes {
-public:
-    Writes() = default;
-    explicit Writes(const std::shared_ptr<Record>& record) { add(record); }
-    explicit Writes(const Records& records) {
-        for (const auto& record : records) add(record);
-    }
-    Writes(const Writes&) = delete;
-    Writes& operator=(const Writes&) = delete;
-
-    // Ignores null, and records whose table is known to be unwritable.
-    void add(const std::shared_ptr<Record>& record);
-    [[nodiscard]] bool empty() const noexcept { return records_.empty(); }
-
-    // For a transaction that is repeated if they fail.
-    [[nodiscard]] std::vector<db::Call> calls() const;
-    // For db::Frame. Null if there are no records.
-    [[nodiscard]] const db::OptionalWrites* optional();
-    void failed(const Error& error) const;
-
-private:
-    Records records_;
-    db::OptionalWrites optional_;
-};
+class Record;
 
 // Records nothing before the first configure(). Thread safe.
-class Recorder {
+class Recorder final : public claim::RecordWriter {
 public:
     // `clock` must tell the database's time, by which records expire.
     Recorder(
@@ -67,7 +29,7 @@ public:
 
     // `control` has located the control tables. Settings stay in effect while their rows are missing, as during
     // the restore of a dump.
-    void configure(const sql::ControlSql& control, std::span<const HistorySettings> stored);
+    void configure(const sql::ControlSql& control, std::span<const std::string> encoded_settings);
     void set_row_security(bool is_enabled); // if it changes after the constructor has read it
     [[nodiscard]] Settings settings() const;
     [[nodiscard]] const sql::HistorySql& statements() const {
@@ -80,29 +42,27 @@ public:
         const TableSpec& table, const Content& job, std::int64_t max_payload_bytes = INT64_MAX);
     // Gives the record its outcome, its log and a time that no other record of this object has.
     void finish(Record& record, RunOutcome outcome);
-    // The finished records for an event that happens to unclaimed jobs. The transaction has locked their rows,
-    // and not yet changed them.
-    [[nodiscard]] Records records_of(
+    [[nodiscard]] claim::Records records_of(
         db::Transaction& in, const sql::TableSql& t, lifecycle::Event event,
-        std::span<const Id> ids, const query::Inputs& inputs);
+        std::span<const Id> ids, const query::Inputs& inputs) override;
+    [[nodiscard]] std::vector<db::Call> inserts(
+        std::span<const claim::Record* const> records) const override;
 
     // Keeps query::estimated_clock() right. It rarely sends a statement, and never while no job ends. Ignores errors.
     void confirm_time();
 
     // Adds a finished record to the backlog. It replaces an earlier version of itself.
-    void write_later(RunRecord run);
+    void write_later(claim::Record& record) override;
     // Writes the backlog, for up to about `time`. Call it from one thread.
     void flush(std::chrono::milliseconds time);
     // How many records were given up, because the backlog was full or the database has rejected them.
     [[nodiscard]] std::size_t dropped() const noexcept { return dropped_; }
 
-    [[nodiscard]] bool is_writable() const noexcept { return is_writable_; }
-    void write_failed(const Error& error);
+    [[nodiscard]] bool is_writable() const noexcept override { return is_writable_; }
+    void write_failed(const Error& error) override;
     [[nodiscard]] std::optional<Error> error() const; // why it is not writable
 
 private:
-    friend class Writes;
-
     db::Database& database_;
     const std::shared_ptr<const Clock> clock_;
     const std::int64_t writer_;
@@ -120,8 +80,5 @@ private:
     std::deque<RunRecord> backlog_;
     std::size_t backlog_bytes_ = 0;
 };
-
-// Call after a commit. Passes the records that it has not written to the backlog.
-void write_rest_later(const Records& records);
 
 } // namespace rowq::detail::history

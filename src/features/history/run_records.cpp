@@ -1,10 +1,12 @@
 #include "features/history/run_records.hpp"
 
 #include "core/engine/claim/schema_tracker.hpp"
-#include "features/control/heartbeat.hpp"
 #include "core/foundation/base/value_conversions.hpp"
+#include "features/control/heartbeat.hpp"
 
-namespace rowq::detail::consume {
+namespace rowq::detail::history {
+
+using consume::Decision, consume::Job;
 
 namespace {
 
@@ -24,12 +26,6 @@ const char* why_released(Decision::Reason reason) noexcept {
     case dropped: return "its delivery was destroyed without an outcome";
     default: return "";
     }
-}
-
-// After its first words, an error quotes the handler's output or exception.
-void omit_quoted_text(const Job& job, std::string& error) {
-    if (job.record->omits_errors) error.clear();
-    if (job.log_limit() == 0) error = error.substr(0, error.find_first_of(":\n"));
 }
 
 // Under row locks, a crash rolls back every trace of the claim.
@@ -64,9 +60,11 @@ void name_crashed_worker(RunRecord& crash, std::span<const WorkerInfo> workers, 
     }
 }
 
-history::Records find_crashes(const claim::Queue& queue, std::span<const Job* const> jobs) {
+const Record& record_of(const Job& job) { return static_cast<const Record&>(*job.record); }
+
+claim::Records find_crashes(
+    Recorder& recorder, const claim::Queue& queue, std::span<const Job* const> jobs) {
     constexpr std::size_t records_per_job = 20;
-    auto& recorder = *jobs.front()->record->recorder;
     const auto catalog = queue.schema->catalog();
     const auto needs_row = [&](const Job& job) {
         return !job.content.lease_expired && job.attempt() == 2 && queue.table.records_failures();
@@ -74,7 +72,7 @@ history::Records find_crashes(const claim::Queue& queue, std::span<const Job* co
     std::vector<sql::Statement> queries;
     for (const Job* job : jobs) {
         queries.push_back(recorder.statements().select(
-            sql::records_of_job(job->id(), job->record->run.incarnation), {}, records_per_job,
+            sql::records_of_job(job->id(), record_of(*job).run.incarnation), {}, records_per_job,
             false));
         if (needs_row(*job))
             queries.push_back(
@@ -83,7 +81,7 @@ history::Records find_crashes(const claim::Queue& queue, std::span<const Job* co
     const auto results = recorder.read(queries);
     const auto* result = results.begin();
     std::vector<WorkerInfo> workers;
-    history::Records crashes;
+    claim::Records crashes;
     for (const Job* job : jobs) {
         const auto earlier = sql::HistorySql::read(*result++);
         const bool never_failed = needs_row(*job) && (result++)->rows() > 0;
@@ -91,7 +89,8 @@ history::Records find_crashes(const claim::Queue& queue, std::span<const Job* co
         if (crashes.empty())
             workers = decode_heartbeats(
                 recorder.read(std::array{recorder.statements().select_heartbeats()}).front());
-        auto& crash = *crashes.emplace_back(std::make_shared<history::Record>(*job->record));
+        auto& crash =
+            static_cast<Record&>(*crashes.emplace_back(std::make_shared<Record>(record_of(*job))));
         recorder.finish(crash, RunOutcome::crashed);
         crash.run.attempt = std::max(job->attempt() - 1, 0);
         crash.run.error = "the worker that held the job died or lost its claim";
@@ -104,50 +103,49 @@ history::Records find_crashes(const claim::Queue& queue, std::span<const Job* co
 } // namespace
 
 // A release need not commit anything, so its record takes the backlog.
-std::shared_ptr<history::Record> finish_record(Job& job) noexcept try {
-    if (!is_recorded(job)) return nullptr;
+bool Record::finish(const Job& job) noexcept try {
+    if (!is_recorded(job)) return false;
     const auto& decision = job.decision();
-    auto& run = job.record->run;
     if (job.ran()) {
         run.attempt = job.attempt();
         run.run_time = job.run_time();
         run.wait_time = job.wait_time();
     }
     if (!decision.termination)
-        run.error = decision.failure ? decision.failure->message : why_released(decision.reason);
-    omit_quoted_text(job, run.error);
-    job.record->recorder->finish(*job.record, lifecycle::recorded_as(decision.event()).value());
-    return decision.event() == lifecycle::Event::release ? nullptr : job.record;
+        set_error(decision.failure ? decision.failure->message : why_released(decision.reason));
+    recorder().finish(*this, lifecycle::recorded_as(decision.event()).value());
+    return decision.event() != lifecycle::Event::release;
 } catch (...) { // out of memory
-    return nullptr;
+    return false;
 }
 
 // If the outcome of the commit is unknown, either it has written the record or the job runs again.
-void complete_record(Job& job, const Error* failure) noexcept try {
-    auto& record = *job.record;
+void Record::settled(const Job& job, const Error* failure) noexcept try {
     if (!is_recorded(job) || (failure != nullptr && !job.ran())) return;
-    if (record.was_sent && (failure == nullptr || failure->outcome_unknown())) return;
-    if (failure != nullptr && record.run.outcome != RunOutcome::interrupted) {
+    if (was_sent && (failure == nullptr || failure->outcome_unknown())) return;
+    if (failure != nullptr && run.outcome != RunOutcome::interrupted) {
         constexpr std::size_t max_error_bytes = 1'000;
-        const auto own_error =
-            record.run.error.empty() ? "" : "\nthe run had failed: " + record.run.error;
-        record.run.outcome = RunOutcome::lost;
-        if (!record.omits_errors)
-            record.run.error = printable(shortened(failure->what(), max_error_bytes)) + own_error;
+        const auto own_error = run.error.empty() ? "" : "\nthe run had failed: " + run.error;
+        run.outcome = RunOutcome::lost;
+        if (!omits_errors)
+            run.error = printable(shortened(failure->what(), max_error_bytes)) + own_error;
     }
-    record.recorder->write_later(std::move(record.run));
+    recorder().write_later(*this);
 } catch (...) { // out of memory
     return;
 }
 
-void record_failed_step(const Job& job, std::string error) {
-    auto record = job.copy_record();
-    if (!record) return;
-    omit_quoted_text(job, error);
-    record->run.attempt = job.attempt();
-    record->run.error = std::move(error);
-    record->recorder->finish(*record, RunOutcome::failed);
-    record->recorder->write_later(std::move(record->run));
+void Record::write_as_failed_step(const Job& job, std::string error) {
+    run.attempt = job.attempt();
+    set_error(std::move(error));
+    recorder().finish(*this, RunOutcome::failed);
+    recorder().write_later(*this);
+}
+
+// After its first words, an error quotes the handler's output or exception.
+void Record::set_error(std::string error) {
+    if (omits_errors) error.clear();
+    run.error = log_limit() == 0 ? error.substr(0, error.find_first_of(":\n")) : std::move(error);
 }
 
 // Without an expired lease, a missing record proves a crash only if the history cannot have missed or pruned it.
@@ -168,22 +166,25 @@ bool has_unrecorded_crash(
     return job.lease_expired || is_covered;
 }
 
-void record_crashes(const claim::Queue& queue, const JobList& claimed) {
+void begin_records(
+    Recorder& recorder, const TableSpec& described, const claim::Queue& queue,
+    const consume::JobList& claimed) {
     std::vector<const Job*> maybe_crashed;
     for (const auto& one : claimed) {
-        const Job& job = as_job(one);
-        if (job.record && job.record->recorder->is_writable() && may_follow_crash(queue, job))
+        Job& job = consume::as_job(one);
+        job.record = recorder.begin(described, job.content);
+        if (job.record && recorder.is_writable() && may_follow_crash(queue, job))
             maybe_crashed.push_back(&job);
     }
     if (maybe_crashed.empty()) return;
-    history::Records crashes;
+    claim::Records crashes;
     try {
-        crashes = find_crashes(queue, maybe_crashed);
-        queue.database.write(history::Writes(crashes).calls(), claim::claim_limits);
+        crashes = find_crashes(recorder, queue, maybe_crashed);
+        queue.database.write(claim::RecordWrites(crashes).calls(), claim::claim_limits);
     } catch (const Error&) {
         for (const auto& crash : crashes) crash->was_sent = false;
     }
-    history::write_rest_later(crashes);
+    claim::write_rest_later(crashes);
 }
 
-} // namespace rowq::detail::consume
+} // namespace rowq::detail::history

@@ -2,25 +2,46 @@
 #pragma once
 
 #include "core/engine/consume/job.hpp"
+#include "features/history/log_tail.hpp"
+#include "features/history/recorder.hpp"
 
-namespace rowq::detail::consume {
+namespace rowq::detail::history {
 
-// These two need a job that has a record, and whose claim has been taken.
-// Completes the record from the job's decision. Returns it if it must commit with the settlement.
-[[nodiscard]] std::shared_ptr<history::Record> finish_record(Job& job) noexcept;
-// Passes the record to the backlog, unless the settlement has committed it. `failure` is null on success.
-void complete_record(Job& job, const Error* failure) noexcept;
+// One row of the history in the making: a run, or an event that has happened to an unclaimed job.
+class Record final : public consume::DeliveryRecord {
+public:
+    Record(Recorder& recorder, RunRecord begun, LogTail tail)
+        : DeliveryRecord(recorder), run(std::move(begun)), log_tail(std::move(tail)) {}
 
-// Writes a record for a failed attempt of a step, after which the run goes on. Needs a job that has a record.
-void record_failed_step(const Job& job, std::string error);
+    void log(std::string_view text) override { log_tail.add(text); }
+    [[nodiscard]] std::size_t log_limit() const noexcept override { return log_tail.max_bytes(); }
+    [[nodiscard]] std::unique_ptr<DeliveryRecord> copy() const override {
+        return std::make_unique<Record>(*this);
+    }
+    [[nodiscard]] bool finish(const consume::Job& job) noexcept override;
+    void settled(const consume::Job& job, const Error* failure) noexcept override;
+    void write_as_failed_step(const consume::Job& job, std::string error) override;
 
-// A crashed worker writes no record, so the next one does. It does so before the handler starts, because it may
-// crash too. Sends statements only if a job shows signs of a crash, and ignores their errors.
-void record_crashes(const claim::Queue& queue, const JobList& claimed);
+    RunRecord run;
+    LogTail log_tail;
+    bool omits_errors = false; // even the first words of one may quote the job
+
+private:
+    [[nodiscard]] Recorder& recorder() const noexcept { return static_cast<Recorder&>(writer()); }
+    void set_error(std::string error);
+};
+
+// Gives the jobs of a claim their records, unless the history is off.
+//
+// A crashed worker writes no record, so the next one does, here. That is before the handler starts, because it
+// may crash too. Sends statements only if a job shows signs of a crash, and ignores their errors.
+void begin_records(
+    Recorder& recorder, const TableSpec& described, const claim::Queue& queue,
+    const consume::JobList& claimed);
 
 // Whether the attempt before this one has left no outcome and has no record. `records` are the job's, newest first.
 // `never_failed`: its row would show a failure, and shows none.
 [[nodiscard]] bool has_unrecorded_crash(
     const Content& job, std::span<const sql::StoredRun> records, bool never_failed);
 
-} // namespace rowq::detail::consume
+} // namespace rowq::detail::history

@@ -6,7 +6,7 @@
 #include <array>
 #include <utility>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 DueKeys::Found DueKeys::at_front(const claim::Filter& filter) const {
     constexpr std::size_t max_jobs = 100;
@@ -81,4 +81,4 @@ db::Results DueKeys::read(std::span<const db::Call> calls) const {
     return queue_.gate->run([&] { return queue_.database.read(calls, claim::claim_limits); });
 }
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

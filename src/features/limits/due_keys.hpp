@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 // Takes no locks, so a job that another session holds under a row or advisory lock counts as due.
 // NULL is a key of its own. The methods throw Error. Not thread safe.
@@ -54,4 +54,4 @@ private:
     bool keys_are_large_ = false; // one key filled the previous page
 };
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

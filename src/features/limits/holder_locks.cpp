@@ -5,7 +5,7 @@
 
 #include <utility>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 using namespace std::chrono_literals;
 
@@ -71,4 +71,4 @@ bool HolderLocks::session_is_intact(LimitLedger& ledger) try {
     return session_->usable();
 }
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

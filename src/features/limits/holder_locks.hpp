@@ -1,15 +1,15 @@
 // Shows other processes that the holders of slots in this broker are alive.
 #pragma once
 
-#include "features/limits/limit_ledger.hpp"
 #include "core/foundation/runtime/timeline.hpp"
+#include "features/limits/limit_ledger.hpp"
 
 #include <chrono>
 #include <map>
 #include <memory>
 #include <mutex>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 // A crash frees row locks, advisory locks and file locks at once, so it must free the slots of their
 // jobs as fast. Each holder therefore has a lock that dies with the process in the same way. All
@@ -39,4 +39,4 @@ private:
     Time next_check_{};
 };
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

@@ -4,7 +4,7 @@
 #include <condition_variable>
 #include <mutex>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 // Calls `work` without the lock. The lock is held again afterwards, even if `work` throws.
 template <class Work>
@@ -43,4 +43,4 @@ private:
     Line& line_;
 };
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

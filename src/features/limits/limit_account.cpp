@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 using namespace std::chrono_literals;
 
@@ -260,4 +260,4 @@ bool LimitAccount::is_idle(Time now) const noexcept {
            now >= std::max({no_slots_until_, no_tokens_until_, last_job_}) + 1s;
 }
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

@@ -1,10 +1,10 @@
 // One subscription's part in the usage of one limit.
 #pragma once
 
+#include "core/foundation/runtime/timeline.hpp"
 #include "features/limits/limit_usage.hpp"
 #include "features/limits/rate_turn.hpp"
 #include "features/limits/token_stock.hpp"
-#include "core/foundation/runtime/timeline.hpp"
 
 #include <rowq/limit.hpp>
 
@@ -12,7 +12,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 // Decides how many jobs may start, and what to write to the limit's row for that. A slot whose job
 // has ended is kept for a moment, so a saturated concurrency limit costs no statement per job.
@@ -172,4 +172,4 @@ private:
     Time next_retry_{}; // after a failure
 };
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

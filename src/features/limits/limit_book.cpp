@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 // A refund must not return more than was taken. So the sum keeps the time of its oldest token, and
 // cannot be refunded at all if the rate or the price has changed between two answers, or one of them came from a stock.
@@ -85,4 +85,4 @@ bool LimitBook::finish(const Job& job, bool unstarted, Time now) noexcept {
     return charges_.erase(&job) > 0;
 }
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

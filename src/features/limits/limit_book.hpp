@@ -1,14 +1,14 @@
 // What one subscription holds of all its limits, and for which claims and jobs.
 #pragma once
 
-#include "features/limits/limit_account.hpp"
 #include "core/engine/claim/cancellation.hpp"
+#include "features/limits/limit_account.hpp"
 
 #include <map>
 #include <span>
 #include <vector>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 // The slots and tokens of one claim. The Planner asks for them, and the Limiter answers.
 struct Allowance {
@@ -68,4 +68,4 @@ private:
     std::multimap<const Job*, Charge> charges_;
 };
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 namespace {
 
@@ -143,4 +143,4 @@ LimitLedger::Rows LimitLedger::without_dead_holders(Rows rows) {
     return rows;
 }
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

@@ -1,9 +1,9 @@
 // Reads and writes the usage of limits in the control tables.
 #pragma once
 
-#include "features/limits/limit_usage.hpp"
 #include "core/foundation/runtime/timeline.hpp"
 #include "core/storage/db/database.hpp"
+#include "features/limits/limit_usage.hpp"
 #include "features/limits/sql/limits.hpp"
 
 #include <chrono>
@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 // Rows are changed by compare-and-swap, any number of them in one statement. No lock outlasts a round trip, so a
 // frozen process cannot block others.
@@ -71,4 +71,4 @@ private:
     Time live_until_{};
 };
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

@@ -2,14 +2,13 @@
 
 #include "core/foundation/base/stable_hash.hpp"
 #include "core/foundation/base/value_conversions.hpp"
-#include "core/storage/db/conflict_retry.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
 
-namespace rowq::detail::control {
+namespace rowq::detail::limits {
 
 namespace {
 
@@ -87,11 +86,6 @@ db::Call limit_call(const db::Query& query, const Limit& limit, Value declaratio
 
 } // namespace
 
-std::int64_t decode_changed_time(const Value& value) {
-    const auto time = as_integer(value).value_or(0);
-    return time > max_stored_milliseconds ? 0 : time;
-}
-
 KnownLimits::Rows decode_limits(const db::Result& rows) {
     KnownLimits::Rows limits;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
@@ -100,7 +94,7 @@ KnownLimits::Rows decode_limits(const db::Result& rows) {
         // Two rows describe the same limit only if one has an invalid `per_partition_key`.
         if (row.restriction) tighten(limit, *row.restriction);
         if (limit.concurrency || limit.rate) row.restriction = std::move(limit);
-        row.changed_ms = decode_changed_time(rows.at(i, 7));
+        row.changed_ms = control::decode_changed_time(rows.at(i, 7));
     }
     return limits;
 }
@@ -121,35 +115,35 @@ std::string digest_of(const Limit& limit) {
     return fmt::format("{:x}", stable_hash({values}));
 }
 
+std::vector<Limit> LimitStore::read() const {
+    KnownLimits known;
+    known.update(decode_limits(tables_.read(db::make_call(sql_->select_limits))));
+    return known.in_effect();
+}
+
 void LimitStore::set(const Limit& limit) const {
-    write({limit_call(sql_->upsert_limit, limit, Null())});
+    tables_.write({limit_call(sql_->upsert_limit, limit, Null())});
 }
 
 void LimitStore::declare(const Limit& limit) const {
     const auto digest = digest_of(limit);
-    write(
+    tables_.write(
         {limit_call(sql_->insert_limit, limit, digest),
          limit_call(sql_->update_declared_limit, limit, digest)});
 }
 
 bool LimitStore::end_override(const std::string& queue, bool per_partition_key) const {
-    return write({db::make_call(sql_->end_override, {queue, std::int64_t{per_partition_key}})}) > 0;
+    return tables_.write(
+               {db::make_call(sql_->end_override, {queue, std::int64_t{per_partition_key}})}) > 0;
 }
 
 void LimitStore::remove(const std::string& queue, bool per_partition_key) const {
-    write({limit_call(sql_->upsert_limit, {queue, per_partition_key}, std::string())});
+    tables_.write({limit_call(sql_->upsert_limit, {queue, per_partition_key}, std::string())});
 }
 
 // On SQLite, a durable write would sync the heartbeat that shares its commit, even if it deletes nothing.
 void LimitStore::prune_usage() const {
-    auto transient = *this;
-    transient.limits_.may_be_lost = true;
-    transient.write({db::make_call(sql_->prune_usage)});
+    tables_.write_transient({db::make_call(sql_->prune_usage)});
 }
 
-std::int64_t LimitStore::write(const std::vector<db::Call>& calls) const {
-    return db::retry_on_conflict(
-        nullptr, [&] { return database_.write(calls, limits_).back().affected; });
-}
-
-} // namespace rowq::detail::control
+} // namespace rowq::detail::limits

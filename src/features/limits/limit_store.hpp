@@ -2,7 +2,7 @@
 #pragma once
 
 #include "features/control/last_known.hpp"
-#include "features/control/schema.hpp"
+#include "features/control/shared_state.hpp"
 #include "features/limits/sql/limits.hpp"
 
 #include <rowq/limit.hpp>
@@ -12,13 +12,10 @@
 #include <string>
 #include <vector>
 
-namespace rowq::detail::control {
+namespace rowq::detail::limits {
 
 using KnownLimits =
-    LastKnown<std::pair<std::string, bool>, Limit>; // by queue and per_partition_key
-
-// Reads a column changed_ms. A damaged value counts as 0, and the next change resets it.
-[[nodiscard]] std::int64_t decode_changed_time(const Value& value);
+    control::LastKnown<std::pair<std::string, bool>, Limit>; // by queue and per_partition_key
 
 // Decodes the result of LimitSql::select_limits. Values that are out of range, as after an edit with SQL,
 // become the nearest valid ones. Those that are not integers become the strictest valid ones, so that a
@@ -31,19 +28,19 @@ void check_limit(const TableSpec& table, const Limit& limit);
 
 [[nodiscard]] std::string digest_of(const Limit& limit); // see declarations.hpp
 
-// Changes limits. Thread safe. All methods throw Error if the database fails or refuses.
+// Thread safe. All methods throw Error if the database fails or refuses.
 class LimitStore {
 public:
-    // `limits` apply to every statement.
-    LimitStore(
-        db::Database& database, std::shared_ptr<const sql::LimitSql> statements,
-        db::RunOptions limits)
-        : database_(database), sql_(std::move(statements)), limits_(limits) {}
+    // `tables` have been located, and outlive the store.
+    explicit LimitStore(const control::SharedState& tables)
+        : tables_(tables),
+          sql_(std::make_shared<const sql::LimitSql>(tables.schema().statements())) {}
 
     [[nodiscard]] const std::shared_ptr<const sql::LimitSql>& statements() const noexcept {
         return sql_;
     }
 
+    [[nodiscard]] std::vector<Limit> read() const;
     void set(const Limit& limit) const;     // for an operator
     void declare(const Limit& limit) const; // keeps an operator's setting
     // Leaves the limit to its declarers. Returns false unless an operator has set it.
@@ -52,12 +49,12 @@ public:
     void prune_usage() const;
 
 private:
-    // Commits the calls together, and returns the number of rows that the last one changed.
-    std::int64_t write(const std::vector<db::Call>& calls) const;
-
-    db::Database& database_;
+    const control::SharedState& tables_;
     std::shared_ptr<const sql::LimitSql> sql_;
-    db::RunOptions limits_;
 };
 
-} // namespace rowq::detail::control
+[[nodiscard]] inline std::string limit_subject(const Limit& limit) {
+    return (limit.per_partition_key ? "key-limit:" : "limit:") + limit.queue;
+}
+
+} // namespace rowq::detail::limits

@@ -9,7 +9,7 @@
 #include <array>
 #include <utility>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 namespace {
 
@@ -104,4 +104,4 @@ LimitUsage decode_usage(std::string_view text) {
     return usage;
 }
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

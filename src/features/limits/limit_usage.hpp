@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 // Identifies a row of usage within its queue: the queue's own, or that of one partition key.
 using UsageRowId = std::int64_t;
@@ -155,4 +155,4 @@ private:
     Timestamp now_;
 };
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

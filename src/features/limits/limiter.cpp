@@ -7,7 +7,7 @@
 #include <exception>
 #include <utility>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 using namespace std::chrono_literals;
 
@@ -237,4 +237,4 @@ Limiter::Time Limiter::maintain(Time now) {
     return now;
 }
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

@@ -1,12 +1,12 @@
 // Keeps one subscription within the limits that it shares with other processes.
 #pragma once
 
+#include "core/engine/claim/claims.hpp"
+#include "core/foundation/runtime/service.hpp"
 #include "features/limits/holder_locks.hpp"
 #include "features/limits/io_turn.hpp"
 #include "features/limits/limit_book.hpp"
 #include "features/limits/limit_ledger.hpp"
-#include "core/engine/claim/claims.hpp"
-#include "core/foundation/runtime/service.hpp"
 
 #include <map>
 #include <memory>
@@ -14,7 +14,7 @@
 #include <optional>
 #include <vector>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 // Synchronizes the accounts of a LimitBook with the LimitLedger. One synchronization takes two round
 // trips, however many accounts it covers. It serves all claims that are waiting, and also renews,
@@ -91,4 +91,4 @@ private:
     runtime::Service maintenance_;
 };
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 namespace {
 
@@ -33,14 +33,6 @@ void interleave(const Planner::Shares& shares, std::size_t size, claim::ClaimRes
 
 } // namespace
 
-bool Planner::set_pauses(bool paused, const Names& groups) {
-    if (paused == paused_ && groups == paused_fifo_groups_) return false;
-    if (!std::ranges::includes(paused_fifo_groups_, groups) || (paused && !paused_)) ++version_;
-    paused_ = paused;
-    paused_fifo_groups_ = groups;
-    return true;
-}
-
 bool Planner::set_limits(const Limits& limits) {
     if (limits_ ? limits == *limits_ : !limits.any()) return false;
     book_.set_limits(limits.all);
@@ -54,7 +46,7 @@ bool Planner::set_limits(const Limits& limits) {
 
 Restrictions Planner::restrictions(Time now) const {
     using Prefetch = Restrictions::Prefetch;
-    Restrictions restrictions{.open = !paused_ && !suspended_, .version = version_};
+    Restrictions restrictions{.version = version_};
     // A new key cannot overtake prefetched jobs, and those also occupy slots.
     if (config_.fair || limits_) restrictions.prefetch = Prefetch::minimal;
     restrictions.chains_claims = restrictions.prefetch == Prefetch::full;
@@ -77,12 +69,12 @@ Restrictions Planner::restrictions(Time now) const {
     return restrictions;
 }
 
-ClaimPlan Planner::begin(std::size_t jobs, Time now) {
+ClaimPlan Planner::begin(std::size_t jobs, Time now, Names paused) {
     ClaimPlan plan{
         .size = jobs,
         .limits = limits_,
         .takes_turns = config_.can_name_keys && (config_.fair || limit_per_key(limits_) != nullptr),
-        .excluded = paused_fifo_groups_,
+        .excluded = std::move(paused),
         .wake_ups = wake_ups_};
     if (!limits_) return plan;
     if (limits_->stop_all()) throw Error(ErrorCode::invalid_config, limits_->problem);
@@ -328,4 +320,4 @@ bool Planner::is_excluded(const ClaimPlan& plan, const Content& job) const {
     return name != nullptr && plan.excluded.contains(*name);
 }
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

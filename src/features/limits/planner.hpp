@@ -1,9 +1,9 @@
 // Decides which due jobs a subscription may claim and start.
 #pragma once
 
+#include "core/engine/admission/gate.hpp"
 #include "features/limits/due_keys.hpp"
 #include "features/limits/limit_book.hpp"
-#include "core/engine/admission/restrictions.hpp"
 #include "features/limits/turn_order.hpp"
 
 #include <map>
@@ -15,9 +15,9 @@
 #include <string>
 #include <vector>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
-using Names = std::set<std::string, std::less<>>; // of FIFO groups or partition keys
+using admission::Admitted, admission::Names, admission::Restrictions;
 
 // Which limits apply to a subscription.
 struct Limits {
@@ -56,15 +56,7 @@ struct ClaimPlan {
     }
 };
 
-struct Admitted : claim::ClaimResult {
-    // Jobs that were claimed but may not start. The caller must release them.
-    std::vector<std::unique_ptr<claim::ClaimedJob>> rejected = {};
-    // Whether the claim should have left one of them out, but the database spells its key or
-    // FIFO group differently. The caller must then exclude them by id for a while.
-    bool evaded_filter = false;
-};
-
-// Pauses, limits and fairness all shape the same claim. Its steps are:
+// Limits and fairness both shape the same claim. Its steps are:
 //
 //  1. begin() and fit_size(): the queue's limit bounds the claim's size.
 //  2. If keys take turns, next_turns() and fit_turns() give each key as many jobs as its turn and
@@ -105,20 +97,15 @@ public:
 
     explicit Planner(Config config) : config_(std::move(config)) {}
 
-    // `groups` are the paused FIFO groups of a subscription to all of them. Both functions return
-    // whether anything has changed.
-    bool set_pauses(bool paused, const Names& groups);
-    bool set_limits(const Limits& limits);
-    void set_suspended(bool suspended) noexcept { suspended_ = suspended; }
-    void wake() noexcept { ++wake_ups_; } // a job may have become due
-    [[nodiscard]] bool paused() const noexcept { return paused_; }
+    bool set_limits(const Limits& limits); // returns whether they have changed
+    void wake() noexcept { ++wake_ups_; }  // a job may have become due
     [[nodiscard]] bool limited() const noexcept { return limits_ != nullptr; }
     [[nodiscard]] Restrictions restrictions(Time now) const;
     [[nodiscard]] LimitBook& book() noexcept { return book_; }
 
     // With limits, a plan must end with admit(), even after an error. Throws `invalid_config` if a limit cannot
-    // be enforced.
-    [[nodiscard]] ClaimPlan begin(std::size_t jobs, Time now);
+    // be enforced. The claim leaves out the `paused` FIFO groups.
+    [[nodiscard]] ClaimPlan begin(std::size_t jobs, Time now, Names paused = {});
     // Whether the caller must find a due job before it reserves anything, and otherwise cancel() the
     // plan. The claims of idle workers would fill a small limit.
     [[nodiscard]] bool needs_due_jobs(const ClaimPlan& plan) const;
@@ -175,9 +162,6 @@ private:
     void mark_reached(bool for_slot, Time now) noexcept;
 
     const Config config_;
-    bool paused_ = false;
-    bool suspended_ = false;
-    Names paused_fifo_groups_;
     std::shared_ptr<const Limits> limits_; // null: none
     std::uint32_t version_ = 0;            // see Restrictions
 
@@ -195,4 +179,4 @@ private:
     Time next_search_{};
 };
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

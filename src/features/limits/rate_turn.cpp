@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 std::int64_t RateTurn::take(
     std::int64_t wanted, TokenBucket& bucket, Timestamp& last_turn, Timestamp now) noexcept {
@@ -52,4 +52,4 @@ void RateTurn::cancel(Timestamp& last_turn) noexcept {
     next_visit_ = {};
 }
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

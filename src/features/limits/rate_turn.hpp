@@ -3,7 +3,7 @@
 
 #include "features/limits/limit_usage.hpp"
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 // If every waiting process came back for the next token, all would write the same row at the same
 // moment, and all but one in vain. So a subscription that gets fewer tokens than it wants books a
@@ -35,4 +35,4 @@ private:
     std::int64_t taken_ = 0; // in the current or latest turn
 };
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

@@ -1,6 +1,6 @@
 #include "features/limits/token_stock.hpp"
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 using namespace std::chrono_literals;
 
@@ -67,4 +67,4 @@ std::int64_t TokenStock::resting(Timestamp now) const noexcept {
     return tokens;
 }
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

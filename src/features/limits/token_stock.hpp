@@ -15,7 +15,7 @@
 #include <map>
 #include <optional>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 // One subscription's stock. Times are by the database's clock. Does no I/O.
 class TokenStock {
@@ -54,4 +54,4 @@ private:
     std::optional<Timestamp> opens_at_;      // empty until the first refill()
 };
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 void TurnOrder::add(std::span<const Value> keys, std::span<const Value> with_one_job) {
     turns_before_search_ = (keys.size() + 1) / 2;
@@ -76,4 +76,4 @@ void TurnOrder::remove(const Value& key) {
     entries_.erase(found);
 }
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

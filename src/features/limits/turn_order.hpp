@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace rowq::detail::admission {
+namespace rowq::detail::limits {
 
 // In each round, every key has one turn, in which it may claim as many jobs as its weight. A turn
 // may span several claims. If one claim wants enough jobs for several rounds, the turns of a round
@@ -78,4 +78,4 @@ private:
     std::size_t turns_before_search_ = 0;
 };
 
-} // namespace rowq::detail::admission
+} // namespace rowq::detail::limits

@@ -1,6 +1,6 @@
 #include "features/unique/conflict_policy.hpp"
 
-namespace rowq::detail {
+namespace rowq::detail::unique {
 
 ConflictDecision decide_conflict(OnConflict policy, std::span<const ExistingJob> existing) {
     ConflictDecision decision;
@@ -23,4 +23,4 @@ ConflictDecision decide_conflict(OnConflict policy, std::span<const ExistingJob>
     return decision;
 }
 
-} // namespace rowq::detail
+} // namespace rowq::detail::unique

@@ -5,7 +5,7 @@
 
 #include <rowq/push_options.hpp>
 
-namespace rowq::detail {
+namespace rowq::detail::unique {
 
 // A job with rank 0, 1 or 2 of a unique key; see sql/push/unique_keys.hpp.
 struct ExistingJob {
@@ -36,4 +36,4 @@ struct ConflictDecision {
 [[nodiscard]] ConflictDecision decide_conflict(
     OnConflict policy, std::span<const ExistingJob> existing);
 
-} // namespace rowq::detail
+} // namespace rowq::detail::unique

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <array>
 
-namespace rowq::detail {
+namespace rowq::detail::unique {
 
 db::Results ExistingJobs::read_latest(db::Transaction& in, std::span<const db::Call> calls) const {
     return asks_broker() ? database_.read(calls, {.use = db::Use::application}) : in.run(calls);
@@ -153,6 +153,7 @@ void ExistingJobs::find_progress(db::Transaction& in, Jobs& jobs) const {
     const auto is_overdue = [&](const ExistingJob& job) {
         return job.marker.expires_at && job.marker.is_overdue(database_time(in));
     };
+    const bool reads_steps = table_.select_steps != nullptr;
     std::vector<ExistingJob*> asked;
     std::vector<Id> ids;
     std::vector<sql::Statement> selects;
@@ -166,7 +167,7 @@ void ExistingJobs::find_progress(db::Transaction& in, Jobs& jobs) const {
         if (job.gone || job.ending || (!is_followed && !is_overdue(job))) continue;
         asked.push_back(&job);
         ids.push_back(job.id);
-        if (table_.reads_steps) selects.push_back(sql::select_any_step(t_, table_.control, job.id));
+        if (reads_steps) selects.push_back(table_.select_steps(t_, table_.control, job.id));
     }
     if (asked.empty()) return;
     selects.push_back(sql::select_possibly_crashed(t_, ids));
@@ -177,11 +178,11 @@ void ExistingJobs::find_progress(db::Transaction& in, Jobs& jobs) const {
     for (const auto& id : results.back().values)
         crashed.insert(query::decode_id(selects.back(), id));
     for (std::size_t i = 0; i < asked.size(); ++i) {
-        const bool has_steps = table_.reads_steps && results[i].rows() > 0;
-        asked[i]->may_skip_work |= has_steps || !table_.reads_steps || crashed.contains(ids[i]);
+        const bool has_steps = reads_steps && results[i].rows() > 0;
+        asked[i]->may_skip_work |= has_steps || !reads_steps || crashed.contains(ids[i]);
         const bool has_no_deadline = has_steps && as_integer(results[i].at(0, 0)) == 1;
         asked[i]->ending = !has_no_deadline && is_overdue(*asked[i]);
     }
 }
 
-} // namespace rowq::detail
+} // namespace rowq::detail::unique

@@ -11,7 +11,7 @@
 
 #include <set>
 
-namespace rowq::detail {
+namespace rowq::detail::unique {
 
 // Make one for each try of the transaction, and keep it until that has ended, because it may hold file
 // locks. The arguments must outlive it.
@@ -64,7 +64,7 @@ private:
     const sql::Capabilities can_ = t_.dialect.capabilities();
     const bool claims_lock_rows_ = t_.uses(ClaimStrategy::row_lock) && !can_.single_writer;
     std::set<std::pair<Id, bool>> missed_; // the jobs, and their ranks, that could not be locked
-    std::optional<control::ClaimGuard> guard_;
+    std::optional<transition::ClaimGuard> guard_;
 };
 
-} // namespace rowq::detail
+} // namespace rowq::detail::unique

@@ -2,9 +2,9 @@
 
 #include "core/engine/claim/schema_tracker.hpp"
 #include "core/engine/transition/claim_guard.hpp"
-#include "features/control/shared_state.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/query/server_clock.hpp"
+#include "features/control/shared_state.hpp"
 #include "features/unique/sql/unique_keys.hpp"
 
 #include <rowq/broker.hpp>
@@ -13,7 +13,7 @@
 #include <array>
 #include <set>
 
-namespace rowq::detail::broker {
+namespace rowq::detail::unique {
 
 using namespace std::chrono_literals;
 
@@ -142,7 +142,7 @@ private:
         const sql::TableSql t{queue_.dialect, table, catalog};
         const auto lock_deferred = sql::lock_waiting_job(t, rank, true),
                    lock_holder = sql::lock_waiting_job(t, 0, true);
-        control::ClaimGuard guard(queue_.database, t);
+        transition::ClaimGuard guard(queue_.database, t);
         const auto id_at = [&](std::size_t row, std::size_t column) {
             return query::decode_id(select, rows.at(row, column)).value_or(Id());
         };
@@ -190,7 +190,7 @@ private:
             claim::Effects effects;
             for (const auto& [event, ids] : replaced)
                 std::ranges::move(
-                    control::effects_on(consumer_.config().effects, in, {t}, event, ids, now),
+                    transition::effects_on(consumer_.config().effects, in, {t}, event, ids, now),
                     std::back_inserter(effects));
             return in.finish(claim::effect_calls(effects, std::move(deletions)));
         };
@@ -222,7 +222,7 @@ private:
 };
 
 KeyUpkeep::KeyUpkeep(
-    const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
+    const runtime::Runtime& runtime, const std::shared_ptr<notify::TablePoll>& poll,
     const std::vector<const consume::Consumer*>& consumers)
     : first_(*consumers.front()),
       polls_itself_(std::ranges::any_of(
@@ -240,7 +240,7 @@ KeyUpkeep::KeyUpkeep(
 KeyUpkeep::~KeyUpkeep() = default;
 
 KeyUpkeep::Time KeyUpkeep::step(Time now) try {
-    if (!any_deferred_.poll().maintains()) return service_.next_tick(control::TablePoll::interval);
+    if (!any_deferred_.poll().maintains()) return service_.next_tick(notify::TablePoll::interval);
     if (any_deferred_.is_due(now) || now >= next_own_poll_) {
         find_deferred_jobs();
         any_deferred_.repeat(&service_);
@@ -302,4 +302,4 @@ std::int64_t KeyUpkeep::prune_windows() try {
     return 0;
 }
 
-} // namespace rowq::detail::broker
+} // namespace rowq::detail::unique

@@ -5,7 +5,7 @@
 #include "core/engine/notify/table_poll.hpp"
 #include "features/unique/sql/unique_keys.hpp"
 
-namespace rowq::detail::broker {
+namespace rowq::detail::unique {
 
 // A service that gives free keys to deferred jobs and deletes ended windows. It reads only the rows, so
 // it does not matter how the existing job ended, and a late step only delays a job. While there is
@@ -14,7 +14,7 @@ class KeyUpkeep {
 public:
     // `consumers` is not empty. They describe a unique key, and outlive this object.
     KeyUpkeep(
-        const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
+        const runtime::Runtime& runtime, const std::shared_ptr<notify::TablePoll>& poll,
         const std::vector<const consume::Consumer*>& consumers);
     ~KeyUpkeep();
     KeyUpkeep(const KeyUpkeep&) = delete;
@@ -36,9 +36,9 @@ private:
     const bool polls_itself_; // a subscription drains or polls often, and so wants its jobs sooner
     std::vector<std::unique_ptr<DeferredJobs>> queues_;
     std::optional<sql::UniqueWindowSql> windows_; // once their table has been found
-    control::PolledRead any_deferred_, any_ended_window_;
+    notify::PolledRead any_deferred_, any_ended_window_;
     Time next_own_poll_ = runtime::never;
     runtime::Service service_;
 };
 
-} // namespace rowq::detail::broker
+} // namespace rowq::detail::unique

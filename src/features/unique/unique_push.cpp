@@ -2,19 +2,21 @@
 // unique index has the last word: a key that has changed meanwhile goes into another round.
 #include "features/unique/unique_push.hpp"
 
-#include "features/control/registry.hpp"
+#include "core/engine/preflight/registration_check.hpp"
 #include "core/engine/preflight/topology.hpp"
-#include "features/unique/existing_jobs.hpp"
+#include "core/engine/publish/push_checks.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/query/server_clock.hpp"
+#include "features/unique/existing_jobs.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
+#include <mutex>
 
-namespace rowq::detail {
+namespace rowq::detail::unique {
 
 namespace {
 
@@ -259,7 +261,7 @@ bool UniquePush::expects_new_keys(db::Transaction& in) const {
 std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, const Jobs& jobs) {
     std::vector<db::Call> changes;
     std::vector<Inserts::KeyedRow> rows;
-    std::map<lifecycle::Event, std::vector<control::StoredJob>> changed;
+    std::map<lifecycle::Event, std::vector<transition::StoredJob>> changed;
     const auto group = options_.job_group.value_or("");
     auto next = jobs.begin(); // sorted like the entries
     for (auto& [key, entry] : entries_) {
@@ -335,7 +337,8 @@ bool UniquePush::insert(
 
 } // namespace
 
-UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read& read) {
+UniqueTable UniqueTable::open(
+    db::Kind kind, const TableSpec& table, const Read& read, SelectSteps select_steps) {
     sql::ControlSql control(kind, table.name());
     const auto& dialect = control.dialect();
     const auto columns = read(dialect.catalog_columns(table).text());
@@ -363,8 +366,8 @@ UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read&
                 fmt::join(steps, "; ")));
     }
     const auto may_read = [&](std::string_view control_table) {
-        return control::locate(control, table.name(), control_table, read) ==
-               control::TableAccess::readable;
+        return preflight::locate(control, table.name(), control_table, read) ==
+               preflight::TableAccess::readable;
     };
     if (!may_read(sql::cancel_requests_table))
         throw Error(
@@ -372,15 +375,16 @@ UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read&
             fmt::format(
                 "a unique push reads the control table rowq_cancel_requests, which is missing or hidden from "
                 "this user: grant access, or run \"{}\"",
-                control::command_for("migrate", table.name())));
+                preflight::command_for("migrate", table.name())));
 
     // The description tells whether a job is running. As in a subscription, it may add FIFO order.
-    const auto registered = control::look_up_registration(kind, table.name(), read).registration;
-    auto described = control::with_registered_key(table, registered);
-    const auto wanted = control::registration_of(described);
+    const auto registered =
+        preflight::look_up_registration(control, table.name(), read).registration;
+    auto described = preflight::with_registered_key(table, registered);
+    const auto wanted = preflight::registration_of(described);
     if (registered && *registered != wanted &&
         *registered != Registration{wanted.claim, wanted.lock_key})
-        throw control::conflict_error(table.name(), *registered, wanted);
+        throw preflight::conflict_error(table.name(), *registered, wanted);
     if (!registered && !t.has(Role::locked_until) && catalog.find("locked_until") != nullptr &&
         table.find_named("locked_until") == nullptr)
         throw Error(
@@ -394,14 +398,72 @@ UniqueTable UniqueTable::open(db::Kind kind, const TableSpec& table, const Read&
         sql::UniqueWindowSql(control),
         catalog,
         sql::select_existing_jobs(t, control, std::array<std::string_view, 1>{}),
-        may_read(sql::promises_table)};
+        may_read(sql::promises_table) ? select_steps : nullptr};
 }
 
-PushResults push_with_keys(
-    db::Database& database, const UniqueTable& table, const PushTransaction& transaction,
-    Inserts& inserts, std::span<const std::string> keys) {
-    inserts.catalog = &table.catalog;
-    return UniquePush(database, table, transaction, inserts, keys).execute();
+namespace {
+
+class Pusher final : public KeyedPusher {
+public:
+    Pusher(TableSpec table, SelectSteps select_steps)
+        : described_(std::move(table)), select_steps_(select_steps) {}
+
+    void check(const PushPlan& plan, std::size_t jobs) const override {
+        require(
+            plan.unique_keys.size() == jobs && plan.options.size() == 1,
+            "unique jobs that are pushed together must each have a key, and the same type and other "
+            "options: push the others separately, in one transaction if they must commit together");
+        for (const auto& key : plan.unique_keys)
+            require(
+                !key.empty() && key.size() <= sql::max_unique_key_bytes && is_text_id(key),
+                "a unique key must be 1 to 255 bytes of UTF-8 without zero bytes; hash a longer one");
+        const auto& options = plan.options.front();
+        const auto window = options.unique_window.value_or(std::chrono::microseconds(0));
+        require(
+            window.count() >= 0 && window <= max_push_delay,
+            "the window of a unique key must be between 0 and 100 years");
+        require(
+            window.count() == 0 ||
+                options.on_conflict.value_or(OnConflict::keep) == OnConflict::keep,
+            "a window drops jobs, which replace and follow never do: use the conflict policy keep");
+    }
+
+    PushResults push(
+        db::Database& database, const PushTransaction& transaction, Inserts& inserts,
+        std::span<const std::string> keys) override {
+        const auto& table = open(database.kind(), transaction);
+        inserts.catalog = &table.catalog;
+        return UniquePush(database, table, transaction, inserts, keys).execute();
+    }
+
+private:
+    static void require(bool condition, std::string_view rule) {
+        if (!condition) throw Error(ErrorCode::invalid_config, rule);
+    }
+
+    // Reads without the mutex, so concurrent first pushes may each inspect the table.
+    const UniqueTable& open(db::Kind kind, const PushTransaction& transaction) {
+        std::unique_lock lock(mutex_);
+        if (table_) return *table_;
+        lock.unlock();
+        transaction.inspect([&](const auto& read) {
+            auto opened = UniqueTable::open(kind, described_, read, select_steps_);
+            lock.lock();
+            if (!table_) table_.emplace(std::move(opened));
+        });
+        return table_.value();
+    }
+
+    const TableSpec described_;
+    const SelectSteps select_steps_;
+    std::mutex mutex_;
+    std::optional<UniqueTable> table_; // set once, by the first push
+};
+
+} // namespace
+
+std::unique_ptr<KeyedPusher> make_pusher(TableSpec table, SelectSteps select_steps) {
+    return std::make_unique<Pusher>(std::move(table), select_steps);
 }
 
-} // namespace rowq::detail
+} // namespace rowq::detail::unique

@@ -111,8 +111,8 @@ void check_death_hook(
 
 } // namespace
 
-control::DeathHooks death_hooks_of(Store& store, const consume::SubscriptionConfig& config) {
-    control::DeathHooks hooks;
+DeathHooks death_hooks_of(Store& store, const consume::SubscriptionConfig& config) {
+    DeathHooks hooks;
     std::vector<std::string> copied;
     for (const auto& kind : config.handler.kinds) {
         if (!kind.death_hook_kind) continue;
@@ -125,15 +125,14 @@ control::DeathHooks death_hooks_of(Store& store, const consume::SubscriptionConf
 }
 
 const sql::DeathHook* find_death_hook(
-    const control::DeathHooks& hooks, const std::string& queue, const std::string& kind) {
+    const DeathHooks& hooks, const std::string& queue, const std::string& kind) {
     if (hooks.empty()) return nullptr; // spares a plain job the copies of its names
     auto found = hooks.find({queue, kind});
     if (found == hooks.end()) found = hooks.find({"", kind});
     return found == hooks.end() ? nullptr : &found->second;
 }
 
-bool can_honour(
-    const control::DeathHooks& hooks, const TableSpec& table, const std::string& queue) {
+bool can_honour(const DeathHooks& hooks, const TableSpec& table, const std::string& queue) {
     return std::ranges::all_of(hooks, [&](const auto& one) {
         const auto& hooked = one.first.queue;
         if (!hooked.empty() && !table.has(Role::queue)) return false;

@@ -5,21 +5,20 @@
 #pragma once
 
 #include "core/engine/consume/subscription_config.hpp"
-#include "features/workflow/stored_hooks.hpp"
 #include "features/workflow/store.hpp"
+#include "features/workflow/stored_hooks.hpp"
 
 namespace rowq::detail::workflow {
 
 // Returns the hooks of a subscription's kinds. Throws `invalid_config` if its table cannot have them.
-[[nodiscard]] control::DeathHooks death_hooks_of(
-    Store& store, const consume::SubscriptionConfig& config);
+[[nodiscard]] DeathHooks death_hooks_of(Store& store, const consume::SubscriptionConfig& config);
 
 // Null if jobs of this queue and kind have none.
 [[nodiscard]] const sql::DeathHook* find_death_hook(
-    const control::DeathHooks& hooks, const std::string& queue, const std::string& kind);
+    const DeathHooks& hooks, const std::string& queue, const std::string& kind);
 // False if a job of this queue may have a hook, and the description lacks the columns to push it.
 [[nodiscard]] bool can_honour(
-    const control::DeathHooks& hooks, const TableSpec& table, const std::string& queue);
+    const DeathHooks& hooks, const TableSpec& table, const std::string& queue);
 
 [[nodiscard]] bool is_death_hook(const std::string& headers);
 // `headers` are those of the dead job.

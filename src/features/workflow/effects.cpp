@@ -2,9 +2,9 @@
 
 #include "features/control/shared_state.hpp"
 #include "features/workflow/death_hooks.hpp"
-#include "features/workflow/wakeups.hpp"
 #include "features/workflow/sql/job_groups.hpp"
 #include "features/workflow/sql/waits.hpp"
+#include "features/workflow/wakeups.hpp"
 
 #include <algorithm>
 
@@ -57,7 +57,7 @@ void add_result(
 }
 
 // A user who cannot see the control tables changes jobs as plain SQL does, and the sweep notices.
-bool can_open(Store& store, const control::InspectSchema& inspect) try {
+bool can_open(Store& store, const transition::InspectSchema& inspect) try {
     store.statements(inspect);
     store.confirm_time(inspect);
     return true;
@@ -95,10 +95,10 @@ void add_event_effects(
         effects.push_back(store.forget_first_due(key, job.incarnation));
 }
 
-control::TransitionEffects transition_effects(std::shared_ptr<Store> store) {
+transition::TransitionEffects transition_effects(std::shared_ptr<Store> store) {
     return [store = std::move(store)](
                lifecycle::Event event, std::span<const StoredJob> jobs,
-               const control::InspectSchema& inspect) {
+               const transition::InspectSchema& inspect) {
         Effects effects;
         for (const auto& job : jobs) {
             if (job.marker.is_empty() && !job.has_wait_mark) continue;

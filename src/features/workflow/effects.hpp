@@ -2,8 +2,8 @@
 // unique pushes, retention and the resolver all get them here.
 #pragma once
 
-#include "features/workflow/store.hpp"
 #include "features/workflow/sql/death_hooks.hpp"
+#include "features/workflow/store.hpp"
 
 namespace rowq::detail::workflow {
 
@@ -22,6 +22,6 @@ void add_event_effects(
     EventDetails details = {});
 
 // The result touches the control tables only for a job that has a marker or a wait mark.
-[[nodiscard]] control::TransitionEffects transition_effects(std::shared_ptr<Store> store);
+[[nodiscard]] transition::TransitionEffects transition_effects(std::shared_ptr<Store> store);
 
 } // namespace rowq::detail::workflow

@@ -1,12 +1,15 @@
 // The push of jobs that keep a result, have parents or a deadline, or belong to a job group.
-#include "features/workflow/run.hpp"
-#include "features/workflow/wakeups.hpp"
-#include "features/workflow/workflow.hpp"
+#include "features/workflow/push.hpp"
+
+#include "core/engine/broker/broker_core.hpp"
 #include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/query/server_clock.hpp"
+#include "features/workflow/run.hpp"
 #include "features/workflow/sql/job_groups.hpp"
 #include "features/workflow/sql/jobs.hpp"
 #include "features/workflow/sql/promises.hpp"
 #include "features/workflow/sql/waits.hpp"
+#include "features/workflow/wakeups.hpp"
 
 #include <fmt/format.h>
 
@@ -20,11 +23,6 @@ namespace {
 
 bool has_parents(const PushOptions& options) {
     return !options.after.empty() || options.after_job_group;
-}
-
-bool is_plain(const PushOptions& options) {
-    return !options.keep_result && !options.job_group && !has_parents(options) &&
-           !options.run_anyway && !options.expires;
 }
 
 const Run* run_of_open_step(std::string_view table) {
@@ -41,8 +39,8 @@ public:
         std::vector<Inserts::Settings> marked;
         for (const auto& one : settings) {
             auto options = one.options;
-            const auto& plan = plans_.emplace_back(is_plain(options) ? Plan() : plan_for(one));
-            if (!is_plain(options))
+            const auto& plan = plans_.emplace_back(needs_effects(options) ? plan_for(one) : Plan());
+            if (needs_effects(options))
                 options.headers =
                     plan.marker.added_to(options.headers ? options.headers->text() : "{}");
             // By a clock that is ahead, the job could become due only after its deadline.
@@ -329,9 +327,19 @@ PushEffects::Source push_effects(const std::shared_ptr<Store>& store) {
     return [store](
                std::vector<Inserts::Settings>& settings,
                const PushEffects::Read& read) -> std::shared_ptr<PushEffects> {
-        if (std::ranges::all_of(settings, is_plain, &Inserts::Settings::options)) return nullptr;
+        if (std::ranges::none_of(settings, needs_effects, &Inserts::Settings::options))
+            return nullptr;
         store->confirm_time(read);
         return std::make_shared<WorkflowPush>(store, settings, read);
+    };
+}
+
+PushEffectsByTable push_effects_of(BrokerCore& core) {
+    return [database = std::weak_ptr(core.database()),
+            clock = query::estimated_clock(*core.database()), broker_clock = core.clock(),
+            notifier = std::weak_ptr(core.notifier())](const TableSpec& table) {
+        return push_effects(
+            std::make_shared<Store>(database, clock, notifier, table, broker_clock));
     };
 }
 

@@ -1,10 +1,10 @@
 #include "features/workflow/reader.hpp"
 
-#include "features/workflow/wakeups.hpp"
 #include "features/workflow/sql/job_groups.hpp"
 #include "features/workflow/sql/jobs.hpp"
 #include "features/workflow/sql/promises.hpp"
 #include "features/workflow/sql/waits.hpp"
+#include "features/workflow/wakeups.hpp"
 
 #include <fmt/format.h>
 
@@ -19,7 +19,7 @@ constexpr std::size_t all_members = INT32_MAX;
 const Promise* find_awaited(const Promises& promises, const Wait& wait) {
     const auto found = promises.find(wait.owner);
     if (found == promises.end()) return nullptr;
-    return history::may_be_same_job(found->second.incarnation, wait.awaited_incarnation)
+    return lifecycle::may_be_same_job(found->second.incarnation, wait.awaited_incarnation)
                ? &found->second
                : nullptr;
 }
@@ -140,8 +140,9 @@ void Reader::compare_with_jobs(std::span<Promise> promises, bool with_values) {
     Promises wanted;
     for (const auto& [name, promise] : open) {
         const auto row = rows.find(owner::subject(name));
-        const bool exists = row != rows.end() && keeps_result(row->second.marker) &&
-                            history::may_be_same_job(promise->incarnation, row->second.incarnation);
+        const bool exists =
+            row != rows.end() && keeps_result(row->second.marker) &&
+            lifecycle::may_be_same_job(promise->incarnation, row->second.incarnation);
         if (exists && promise->incarnation.empty()) promise->incarnation = row->second.incarnation;
         if (auto other = corrected(*promise, exists ? &row->second : nullptr))
             wanted[differing.emplace_back(name)] = std::move(*other);
@@ -206,7 +207,7 @@ std::map<std::string, Reader::NewestJob> Reader::newest_jobs(const Names& owners
             if (id)
                 found[owner::of(owner::job, rowq::to_string(*id))] = {
                     keeps_result(Marker::in(rows.at(i, 1))),
-                    history::stored_incarnation(as_text(rows.at(i, 2)).value_or(""))};
+                    lifecycle::stored_incarnation(as_text(rows.at(i, 2)).value_or(""))};
         }
     });
     return found;

@@ -45,7 +45,7 @@ public:
         std::string incarnation = {};
 
         [[nodiscard]] bool has_result_of(std::string_view other) const {
-            return keeps_result && history::may_be_same_job(incarnation, other);
+            return keeps_result && lifecycle::may_be_same_job(incarnation, other);
         }
     };
     // Returns, by owner, the jobs that now have these ids in the table. Works in an application's session.

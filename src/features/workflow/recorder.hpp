@@ -13,10 +13,10 @@
 #pragma once
 
 #include "core/engine/consume/job.hpp"
+#include "core/foundation/runtime/timeline.hpp"
 #include "features/workflow/call_gate.hpp"
 #include "features/workflow/journal.hpp"
 #include "features/workflow/step_writer.hpp"
-#include "core/foundation/runtime/timeline.hpp"
 
 namespace rowq::detail::workflow {
 

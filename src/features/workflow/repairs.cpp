@@ -1,11 +1,11 @@
 #include "features/workflow/repairs.hpp"
 
 #include "features/workflow/signals.hpp"
-#include "features/workflow/wake_pass.hpp"
-#include "features/workflow/wakeups.hpp"
 #include "features/workflow/sql/job_groups.hpp"
 #include "features/workflow/sql/promises.hpp"
 #include "features/workflow/sql/waits.hpp"
+#include "features/workflow/wake_pass.hpp"
+#include "features/workflow/wakeups.hpp"
 
 #include <fmt/format.h>
 

@@ -1,10 +1,11 @@
 #include "features/workflow/resolver.hpp"
 
+#include "core/storage/db/errors.hpp"
 #include "features/control/shared_state.hpp"
 #include "features/workflow/retention.hpp"
-#include "features/workflow/wakeups.hpp"
 #include "features/workflow/sql/waits.hpp"
 #include "features/workflow/sql/wakeups.hpp"
+#include "features/workflow/wakeups.hpp"
 
 #include <fmt/format.h>
 
@@ -35,13 +36,13 @@ std::optional<sql::SweepPosition> sweep_position_in(const db::Result& agenda) {
 // the change, or an application's transaction has locked the job's promise.
 bool may_concern_one_job(const Error& error) {
     return error.cause() == ErrorCause::lock_not_available ||
-           (!control::is_outage(error) && !control::is_unavailable(error));
+           (!db::is_outage(error) && !control::is_unavailable(error));
 }
 
 } // namespace
 
 Resolver::Resolver(
-    const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
+    const runtime::Runtime& runtime, const std::shared_ptr<notify::TablePoll>& poll,
     std::shared_ptr<Store> store, Callbacks callbacks)
     : store_(std::move(store)),
       callbacks_(std::move(callbacks)),
@@ -100,14 +101,14 @@ void Resolver::recheck_hooks() {
 // After a deploy has removed a hook, its stored copy would go on pushing jobs that nobody handles.
 void Resolver::withdraw_old_hooks(const db::Result& stored) {
     std::vector<sql::HookedKind> unwanted;
-    for (const auto& [kind, hook] : control::read_death_hooks(stored)) {
+    for (const auto& [kind, hook] : read_death_hooks(stored)) {
         if (kinds_without_hook_.contains(kind)) unwanted.push_back(kind);
     }
     if (unwanted.empty()) return;
     const auto database = store_->database();
     control::SharedState shared(
         *database, store_->described().name(), database->lock_limits(500ms));
-    control::withdraw_death_hooks(shared, unwanted);
+    withdraw_death_hooks(shared, unwanted);
 }
 
 // Claims report outages and locks, so this stays silent about them.
@@ -115,7 +116,7 @@ bool Resolver::attempt(std::string_view action, const std::function<void()>& wor
     work();
     return true;
 } catch (const Error& error) {
-    if (!control::is_outage(error)) warn_once(action, error);
+    if (!db::is_outage(error)) warn_once(action, error);
     return false;
 }
 
@@ -233,7 +234,7 @@ bool Resolver::consume_wakeups() {
             (has_more || adds_wakeups) && (!pass->has_skipped_jobs() || !pass->changes().empty());
         return in.finish(
             claim::effect_calls(effects, claim::effect_calls(upkeep)),
-            history::Writes(pass->records()).optional());
+            claim::RecordWrites(pass->records()).optional());
     };
     try {
         // If a crash undoes the pass, it also brings the wake-ups back.
@@ -256,7 +257,8 @@ void Resolver::resolve_or_isolate(const Names& jobs) try {
     std::optional<WakePass> pass;
     store_->transact_briefly([&](db::Transaction& in) {
         const auto effects = pass.emplace(*store_, &in, WakePass::Actor::worker).resolve(jobs);
-        return in.finish(claim::effect_calls(effects), history::Writes(pass->records()).optional());
+        return in.finish(
+            claim::effect_calls(effects), claim::RecordWrites(pass->records()).optional());
     });
     report(pass.value());
 } catch (const Error& error) {
@@ -280,7 +282,7 @@ void Resolver::resolve_or_isolate(const Names& jobs) try {
 
 void Resolver::report(const WakePass& pass) {
     changes_ += pass.changes().size();
-    history::write_rest_later(pass.records());
+    claim::write_rest_later(pass.records());
     pass.wake_queues();
     const auto& table = store_->described().name();
     for (const auto& [job, event, reason] : pass.changes()) {

@@ -8,11 +8,11 @@
 //   maintains the table checks one page of waits every five seconds. If several do, they take turns.
 #pragma once
 
-#include "features/workflow/stored_hooks.hpp"
-#include "features/workflow/retention.hpp"
-#include "features/workflow/wake_pass.hpp"
 #include "core/foundation/runtime/service.hpp"
+#include "features/workflow/retention.hpp"
 #include "features/workflow/sql/wakeups.hpp"
+#include "features/workflow/stored_hooks.hpp"
+#include "features/workflow/wake_pass.hpp"
 
 #include <rowq/observer.hpp>
 
@@ -27,7 +27,7 @@ public:
     };
 
     Resolver(
-        const runtime::Runtime& runtime, const std::shared_ptr<control::TablePoll>& poll,
+        const runtime::Runtime& runtime, const std::shared_ptr<notify::TablePoll>& poll,
         std::shared_ptr<Store> store, Callbacks callbacks);
 
     // Withdraws the stored death hooks of the kinds that this process handles without one; see
@@ -68,12 +68,12 @@ private:
     const Callbacks callbacks_;
     std::atomic<Timestamp> next_due_time_ = Timestamp::max();
     OldestJob oldest_job_;
-    control::PolledRead next_promise_check_; // for pruning_
+    notify::PolledRead next_promise_check_; // for pruning_
 
     std::mutex pass_mutex_; // held during a step; guards the next members
     std::set<sql::HookedKind> kinds_without_hook_;
     bool has_withdrawn_hooks_ = false;
-    control::PolledRead agenda_, stored_hooks_;
+    notify::PolledRead agenda_, stored_hooks_;
     Time next_search_ = {};
     std::size_t changes_ = 0;
 

@@ -1,7 +1,7 @@
 #include "features/workflow/retention.hpp"
 
-#include "features/workflow/reader.hpp"
 #include "core/foundation/base/value_conversions.hpp"
+#include "features/workflow/reader.hpp"
 #include "features/workflow/sql/job_groups.hpp"
 #include "features/workflow/sql/jobs.hpp"
 #include "features/workflow/sql/promises.hpp"

@@ -1,7 +1,7 @@
 #include "features/workflow/run.hpp"
 
-#include "features/workflow/death_hooks.hpp"
 #include "core/foundation/base/value_conversions.hpp"
+#include "features/workflow/death_hooks.hpp"
 #include "features/workflow/sql/waits.hpp"
 
 #include <rowq/failure.hpp>
@@ -38,7 +38,7 @@ Run::Run(
       attempt_(job.attempt),
       due_at_(job.due_at),
       expires_(is_death_hook(job.headers) ? std::nullopt : policy.expires) {
-    row_.incarnation = history::stored_incarnation(job.incarnation);
+    row_.incarnation = lifecycle::stored_incarnation(job.incarnation);
     if (death_hook_ == nullptr) return;
     row_.kind = job.kind;
     row_.headers = job.headers;

@@ -36,7 +36,7 @@ struct RunContext {
     std::shared_ptr<Store> store;
     std::shared_ptr<Resolver> resolver;
     std::string dead_letter;
-    control::DeathHooks death_hooks;
+    DeathHooks death_hooks;
     bool has_batches;
     // Makes room in the pool for a step's transaction, for as long as the result exists.
     std::function<std::shared_ptr<void>()> reserve_connection;

@@ -1,12 +1,12 @@
 #include "features/workflow/signals.hpp"
 
-#include "features/workflow/call.hpp"
-#include "features/workflow/wakeups.hpp"
 #include "core/foundation/base/uuid.hpp"
 #include "core/storage/db/conflict_retry.hpp"
+#include "features/workflow/call.hpp"
 #include "features/workflow/sql/jobs.hpp"
 #include "features/workflow/sql/promises.hpp"
 #include "features/workflow/sql/steps.hpp"
+#include "features/workflow/wakeups.hpp"
 
 #include <fmt/format.h>
 

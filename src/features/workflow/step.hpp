@@ -4,8 +4,8 @@
 // back to it. The handler sees a failure only after it has been stored for good.
 #pragma once
 
-#include "features/workflow/call.hpp"
 #include "core/foundation/base/backoff.hpp"
+#include "features/workflow/call.hpp"
 
 #include <rowq/internal/step_call.hpp>
 

@@ -2,18 +2,18 @@
 
 #include "core/engine/claim/open_queue.hpp"
 #include "core/engine/preflight/registration.hpp"
-#include "features/control/schema.hpp"
-#include "features/control/shared_state.hpp"
-#include "features/workflow/wakeups.hpp"
 #include "core/foundation/base/backoff.hpp"
 #include "core/foundation/base/json_object.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/db/conflict_retry.hpp"
 #include "core/storage/query/server_clock.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
+#include "features/control/schema.hpp"
+#include "features/control/shared_state.hpp"
 #include "features/workflow/sql/jobs.hpp"
 #include "features/workflow/sql/promises.hpp"
 #include "features/workflow/sql/steps.hpp"
+#include "features/workflow/wakeups.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -75,14 +75,14 @@ const WorkflowSql& Store::statements(const Read& read_with) {
     };
     constexpr std::string_view features = "results, dependencies, steps and deadlines";
     sql::ControlSql control(database()->kind(), described_.name());
-    if (control::locate(control, described_.name(), sql::wakeups_table, fetch) !=
+    if (preflight::locate(control, described_.name(), sql::wakeups_table, fetch) !=
         control::TableAccess::readable)
         reject(
             fmt::format(
                 "{} need the control tables {}, {} and {}, which are missing or hidden from this "
                 "user: run \"{}\", or grant access",
                 features, sql::promises_table, sql::waits_table, sql::wakeups_table,
-                control::command_for("migrate", described_.name())),
+                preflight::command_for("migrate", described_.name())),
             ErrorCode::schema);
     const auto columns = fetch(control.dialect().catalog_columns(described_).text());
     auto catalog = sql::read_catalog(columns.values, columns.columns, {}, 0);
@@ -221,7 +221,7 @@ db::Result Store::read_briefly(const sql::Statement& statement) {
     return std::move(database()->read(calls, {.lock = lock_timeout}).front());
 }
 
-db::Result Store::read_briefly(const sql::Statement& statement, control::PolledRead& polled) {
+db::Result Store::read_briefly(const sql::Statement& statement, notify::PolledRead& polled) {
     return std::move(polled.read({query::bind(statement, {})}, {.lock = lock_timeout}).front());
 }
 
@@ -253,7 +253,7 @@ db::Results Store::write_briefly(const Effects& changes) {
 
 StoredJobs Store::read_jobs(const db::Result& rows) {
     StoredJobs found;
-    for (auto& job : control::read_stored_jobs(statements().table(), rows)) {
+    for (auto& job : transition::read_stored_jobs(statements().table(), rows)) {
         auto key = rowq::to_string(job.id);
         found.emplace(std::move(key), std::move(job));
     }

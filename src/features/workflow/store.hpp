@@ -4,14 +4,14 @@
 // *wait* links a job to a promise. Reader reads both, and workflow/effects.hpp changes them with their jobs.
 #pragma once
 
+#include "core/engine/notify/notifier.hpp"
 #include "core/engine/notify/table_poll.hpp"
 #include "core/engine/transition/transitions.hpp"
-#include "core/engine/notify/notifier.hpp"
-#include "features/workflow/record.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/foundation/runtime/timeline.hpp"
 #include "core/storage/db/database.hpp"
 #include "core/storage/db/fork.hpp"
+#include "features/workflow/record.hpp"
 #include "features/workflow/sql/workflow.hpp"
 
 #include <rowq/clock.hpp>
@@ -24,10 +24,10 @@ namespace rowq::detail::workflow {
 
 namespace owner = sql::owner;
 using claim::Effects;
-using control::StoredJob;
 using lifecycle::Marker;
 using sql::Promise;
 using sql::Wait;
+using transition::StoredJob;
 using Names = std::vector<std::string>;
 using Promises = std::map<std::string, Promise>; // by owner
 
@@ -103,7 +103,7 @@ public:
     // For a service's periodic reading, which must not keep a connection while its table is locked.
     [[nodiscard]] db::Result read_briefly(const sql::Statement& statement);
     [[nodiscard]] static db::Result read_briefly(
-        const sql::Statement& statement, control::PolledRead& polled);
+        const sql::Statement& statement, notify::PolledRead& polled);
     [[nodiscard]] db::Result read(db::Transaction& in, const sql::Statement& statement) const;
     db::Results write(const Effects& changes);
     // For work that is tried again anyway: gives up after a short wait for a lock.
@@ -137,7 +137,8 @@ public:
     [[nodiscard]] claim::Effect open_job_group(const std::string& name);
     [[nodiscard]] Effects close_job_group(const std::string& name, ResultState state);
 
-    std::shared_ptr<history::Recorder> recorder; // set in a worker, before its resolver starts
+    // The history's. Set in a worker, before its resolver starts.
+    std::shared_ptr<claim::RecordWriter> recorder;
 
     // Makes a queue's subscriptions poll.
     void wake(const std::string& queue) const;

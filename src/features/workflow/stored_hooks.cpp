@@ -8,18 +8,18 @@
 
 #include <sstream>
 
-namespace rowq::detail::control {
+namespace rowq::detail::workflow {
 
 std::string digest_of(const sql::DeathHook& hook) {
     const auto columns = sql::joined(hook.copied_columns, "\n");
     return fmt::format("{:x}", stable_hash({hook.kind, "\n", hook.queue, "\n", columns}));
 }
 
-void withdraw_death_hooks(SharedState& shared, std::span<const sql::HookedKind> kinds) {
+void withdraw_death_hooks(control::SharedState& shared, std::span<const sql::HookedKind> kinds) {
     shared.require("withdrawing a death hook");
     const auto live = shared.workers();
     for (const auto& kind : kinds) {
-        if (newest_declarer(live, hook_subject(kind)) == nullptr)
+        if (control::newest_declarer(live, hook_subject(kind)) == nullptr)
             shared.schema().write(sql::withdraw_death_hook(shared.schema().statements(), kind));
     }
 }
@@ -37,4 +37,4 @@ DeathHooks read_death_hooks(const db::Result& rows) {
     return found;
 }
 
-} // namespace rowq::detail::control
+} // namespace rowq::detail::workflow

@@ -12,16 +12,20 @@
 #include <map>
 #include <span>
 
-namespace rowq::detail::control {
+namespace rowq::detail::workflow {
 
 using DeathHooks = std::map<sql::HookedKind, sql::DeathHook>;
 
 [[nodiscard]] std::string digest_of(const sql::DeathHook& hook); // see declarations.hpp
 
 // Withdraws the stored hooks of these kinds, except for those that a live process declares.
-void withdraw_death_hooks(SharedState& shared, std::span<const sql::HookedKind> kinds);
+void withdraw_death_hooks(control::SharedState& shared, std::span<const sql::HookedKind> kinds);
 
 // Decodes a result of sql::select_death_hooks().
 [[nodiscard]] DeathHooks read_death_hooks(const db::Result& rows);
 
-} // namespace rowq::detail::control
+[[nodiscard]] inline std::string hook_subject(const sql::HookedKind& hooked) {
+    return "death-hook:" + hooked.queue + ":" + hooked.kind;
+}
+
+} // namespace rowq::detail::workflow

@@ -1,8 +1,8 @@
 #include "features/workflow/waits.hpp"
 
-#include "features/workflow/signals.hpp"
 #include "core/foundation/base/stable_hash.hpp"
 #include "features/unique/sql/unique_keys.hpp"
+#include "features/workflow/signals.hpp"
 #include "features/workflow/sql/job_groups.hpp"
 #include "features/workflow/sql/waits.hpp"
 

@@ -1,12 +1,13 @@
 #include "features/workflow/wake_pass.hpp"
 
+#include "core/storage/sql/claims/settlement.hpp"
+#include "features/history/run_records.hpp"
 #include "features/workflow/death_hooks.hpp"
 #include "features/workflow/effects.hpp"
-#include "features/workflow/wakeups.hpp"
-#include "core/storage/sql/claims/settlement.hpp"
 #include "features/workflow/sql/jobs.hpp"
 #include "features/workflow/sql/promises.hpp"
 #include "features/workflow/sql/waits.hpp"
+#include "features/workflow/wakeups.hpp"
 
 #include <fmt/format.h>
 
@@ -246,7 +247,8 @@ void WakePass::record_endings() {
     for (const auto& [event, ids] : by_event) {
         for (auto& record :
              store_.recorder->records_of(*in_, sql_.table(), event, ids, {.now = now_})) {
-            if (!record->omits_errors) record->run.error = reasons[record->run.job];
+            auto& ending = static_cast<history::Record&>(*record);
+            if (!ending.omits_errors) ending.run.error = reasons[ending.run.job];
             records_.push_back(std::move(record));
         }
     }
@@ -280,8 +282,7 @@ void WakePass::change(const StoredJob& job, const Planned& planned) {
     std::shared_ptr<const query::Failure> failure;
     if (transition->effects.pushes_death_hook) {
         if (!death_hooks_)
-            death_hooks_ =
-                control::read_death_hooks(reader_.read(sql::select_death_hooks(sql_.control())));
+            death_hooks_ = read_death_hooks(reader_.read(sql::select_death_hooks(sql_.control())));
         if (!can_honour(*death_hooks_, t.table, job.queue)) return skip(rowq::to_string(job.id));
         details.death_hook = find_death_hook(*death_hooks_, job.queue, job.kind);
     }

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "core/engine/transition/claim_guard.hpp"
-#include "features/workflow/stored_hooks.hpp"
 #include "features/workflow/reader.hpp"
+#include "features/workflow/stored_hooks.hpp"
 
 namespace rowq::detail::workflow {
 
@@ -44,7 +44,7 @@ public:
     };
     [[nodiscard]] const std::vector<Change>& changes() const noexcept { return changes_; }
     // They must commit with the statements of resolve(). Only a worker has any.
-    [[nodiscard]] const history::Records& records() const noexcept { return records_; }
+    [[nodiscard]] const claim::Records& records() const noexcept { return records_; }
     [[nodiscard]] bool has_skipped_jobs() const noexcept { return has_skipped_jobs_; }
     // Call after the commit.
     void wake_queues() const;
@@ -79,10 +79,10 @@ private:
     Promises outcomes_;
     std::set<std::string> deadlines_; // the jobs whose wake-up has the deadline_prefix
     std::map<std::string, bool> complete_groups_;
-    std::optional<control::ClaimGuard> guard_;
-    std::optional<control::DeathHooks> death_hooks_; // read for the first job that ends
+    std::optional<transition::ClaimGuard> guard_;
+    std::optional<DeathHooks> death_hooks_; // read for the first job that ends
     Effects effects_;
-    history::Records records_;
+    claim::Records records_;
     std::vector<Change> changes_;
     bool has_skipped_jobs_ = false;
 };

@@ -1,15 +1,15 @@
-// The broker's workflow component, and the public classes of <rowq/workflow.hpp>.
-#include "features/workflow/workflow.hpp"
-
+// The public classes of <rowq/workflow.hpp>.
+#include "core/storage/db/conflict_retry.hpp"
+#include "core/storage/db/errors.hpp"
+#include "core/storage/db/handler_transaction.hpp"
+#include "core/storage/db/user_session.hpp"
+#include "core/storage/query/server_clock.hpp"
 #include "features/workflow/death_hooks.hpp"
 #include "features/workflow/signals.hpp"
+#include "features/workflow/sql/promises.hpp"
 #include "features/workflow/step_functions.hpp"
 #include "features/workflow/waits.hpp"
 #include "features/workflow/wakeups.hpp"
-#include "core/storage/db/conflict_retry.hpp"
-#include "core/storage/db/user_session.hpp"
-#include "core/storage/query/server_clock.hpp"
-#include "features/workflow/sql/promises.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -19,165 +19,7 @@
 
 namespace rowq {
 
-namespace detail::workflow {
-
-namespace {
-
-// Grows the pool by the largest number of steps that have had a transaction open at once, so that they
-// take no connection from claims. An owned delivery may outlive the broker. Thread safe.
-class StepConnections : public std::enable_shared_from_this<StepConnections> {
-public:
-    explicit StepConnections(BrokerCore& core) : core_(&core) {}
-
-    [[nodiscard]] std::shared_ptr<void> reserve() {
-        const std::lock_guard lock(mutex_);
-        if (++open_ > added_ && core_ != nullptr) {
-            ++added_;
-            core_->add_held_connections(1);
-        }
-        return {nullptr, [self = shared_from_this()](void*) { --self->open_; }};
-    }
-    void detach() {
-        const std::lock_guard lock(mutex_);
-        core_ = nullptr;
-    }
-
-private:
-    std::mutex mutex_;
-    BrokerCore* core_;
-    std::atomic<std::size_t> open_ = 0;
-    std::size_t added_ = 0;
-};
-
-void require_deadlines(Store& store) {
-    store.require_steps();
-    if (!store.described().has(Role::due_at) && !store.described().has(Role::created_at))
-        store.reject(
-            "`expires` counts from a job's due time: describe a due_at or created_at column");
-    if (store.described().has(Role::due_at) && !store.described().has(Role::attempt))
-        store.reject(
-            "`expires` counts from when a job's first attempt was due: describe an attempt column, or set the deadline in the push");
-}
-
-void add_kinds_without_hook(
-    const consume::SubscriptionConfig& config, std::set<sql::HookedKind>& to) {
-    if (const auto* type = config.handler.type) to.insert({config.queue, std::string(type->kind)});
-    for (const auto& kind : config.handler.kinds) {
-        for (const auto& name : kind.names) {
-            if (!kind.death_hook_kind) to.insert({config.queue, name});
-        }
-    }
-}
-
-class Workflows final : public broker::Component {
-public:
-    explicit Workflows(BrokerCore& core) : core_(core) {}
-    ~Workflows() override { connections_->detach(); }
-
-    control::DeathHooks death_hooks_of(const consume::SubscriptionConfig& config) override {
-        return workflow::death_hooks_of(*table_for(config.table).store, config);
-    }
-
-    consume::Attach attach_to(const consume::SubscriptionConfig& config) override {
-        auto& table = table_for(config.table);
-        const auto& dead_letter = config.options->dead_letter;
-        const auto context = std::make_shared<const RunContext>(RunContext{
-            table.store, table.resolver, dead_letter, config.death_hooks,
-            bool(config.handler.call_batch),
-            [connections = connections_] { return connections->reserve(); },
-            std::make_shared<TestReplays>(replays_)});
-        add_kinds_without_hook(config, table.kinds_without_hook);
-        if (config.policies.has_deadlines()) require_deadlines(*table.store);
-        return [context, policies = &config.policies](
-                   Content& job, bool is_asked_for) -> std::shared_ptr<consume::Attachment> {
-            const auto& policy = policies->of(job);
-            auto marker = is_asked_for ? Marker() : Marker::take_from(job.headers);
-            if (marker) marker = marker->within(sql::lower(context->store->described().relation()));
-            if (marker && !is_asked_for && marker->is_empty()) marker.reset();
-            const bool has_hook =
-                find_death_hook(context->death_hooks, job.queue, job.kind) != nullptr;
-            if (!marker && (policy.expires || has_hook || context->replays->covers(job.id)))
-                marker.emplace();
-            return marker ? std::make_shared<Run>(context, job, std::move(*marker), policy)
-                          : nullptr;
-        };
-    }
-
-    // A job without records stays a plain job, whose ack may wait for others.
-    consume::RecallAttempts recall_for(const consume::SubscriptionConfig& config) override {
-        if (config.handler.call_batch) return {};
-        return [this, store = table_for(config.table).store](consume::Job& job, int attempt) {
-            const auto* known = static_cast<Run*>(job.attachment());
-            const bool is_marked = known != nullptr && known->marker.has_journal;
-            const bool may_have_steps =
-                store->is_open() || !core_.lacks_control_tables(store->described().name());
-            if (!is_marked && !(may_have_steps && store->has_records(job.id())))
-                return job.renew_attempts(0);
-            auto& run = static_cast<Run&>(*job.require_attachment());
-            job.renew_attempts(run.recorder.renewed_attempts(attempt));
-        };
-    }
-
-    void withdraw_old_death_hooks() override {
-        for (const auto& table : tables_)
-            table.second.resolver->withdraw_hooks_of(table.second.kinds_without_hook);
-    }
-
-    void replay_after_steps(bool enabled) override { *replays_ = enabled; }
-
-    void record_in(const TableSpec& table, std::shared_ptr<history::Recorder> recorder) override {
-        table_for(table).store->recorder = std::move(recorder);
-    }
-    control::TransitionEffects effects_for(const TableSpec& table) override {
-        return transition_effects(table_for(table).store);
-    }
-
-    std::vector<runtime::Service*> services() override {
-        std::vector<runtime::Service*> all;
-        for (const auto& table : tables_)
-            std::ranges::copy(table.second.resolver->services(), std::back_inserter(all));
-        return all;
-    }
-
-    void catch_up() override {
-        for (const auto& table : tables_) table.second.resolver->catch_up();
-    }
-
-    std::vector<Timestamp> due_times() const override {
-        std::vector<Timestamp> all;
-        for (const auto& table : tables_) all.push_back(table.second.resolver->next_due_time());
-        return all;
-    }
-
-private:
-    struct JobTable {
-        std::shared_ptr<Store> store;
-        std::shared_ptr<Resolver> resolver;
-        std::set<sql::HookedKind> kinds_without_hook;
-    };
-
-    // Subscriptions that describe the same roles and order share one.
-    JobTable& table_for(const TableSpec& described) {
-        std::set<Role> roles;
-        for (const auto& column : described.columns()) roles.insert(column.role);
-        auto& table = tables_[{described.name(), roles, described.ordering()}];
-        if (table.store) return table;
-        table.store = std::make_shared<Store>(
-            core_.database(), query::estimated_clock(*core_.database()), core_.notifier(),
-            described, core_.clock());
-        table.resolver = std::make_shared<Resolver>(
-            core_.shared_runtime(), core_.poll_of(described.name()), table.store,
-            Resolver::Callbacks{
-                [this, name = described.name()] { return core_.has_control_tables(name); },
-                [this](const Event& event) { core_.observer()->on(event); }});
-        return table;
-    }
-
-    BrokerCore& core_;
-    const std::shared_ptr<StepConnections> connections_ = std::make_shared<StepConnections>(core_);
-    const std::shared_ptr<std::atomic<bool>> replays_ = std::make_shared<std::atomic<bool>>();
-    std::map<std::tuple<std::string, std::set<Role>, Ordering>, JobTable> tables_;
-};
+namespace detail::workflow { namespace {
 
 // Null for a plain job. Workflows are the only attachments.
 Run* run_of(const Delivery& delivery) {
@@ -208,7 +50,7 @@ void poll_until(
         try {
             done = is_done();
         } catch (const Error& error) {
-            if (error.code() == ErrorCode::closed || !control::is_outage(error)) throw;
+            if (error.code() == ErrorCode::closed || !db::is_outage(error)) throw;
         }
     }
 }
@@ -331,13 +173,7 @@ void close_job_group(
     if (found.empty() || found.front().state == ResultState::pending) store->reject_unknown(key);
 }
 
-} // namespace
-
-std::unique_ptr<broker::Component> make_component(BrokerCore& core) {
-    return std::make_unique<Workflows>(core);
-}
-
-} // namespace detail::workflow
+}} // namespace detail::workflow
 
 std::string_view to_string(ResultState state) noexcept {
     switch (state) {

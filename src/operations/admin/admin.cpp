@@ -1,11 +1,14 @@
 // Implements rowq::Admin. Its actions are here; it forwards reports to the other files of this folder.
-#include "features/control/job_canceller.hpp"
 #include "core/engine/preflight/topology.hpp"
-#include "features/workflow/repairs.hpp"
-#include "features/workflow/wake_pass.hpp"
 #include "core/foundation/base/uuid.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/foundation/runtime/deadline.hpp"
+#include "core/storage/query/bind.hpp"
+#include "core/storage/sql/claims/settlement.hpp"
+#include "features/control/job_canceller.hpp"
+#include "features/workflow/repairs.hpp"
+#include "features/workflow/sql/workflow_queries.hpp"
+#include "features/workflow/wake_pass.hpp"
 #include "operations/admin/bulk_change.hpp"
 #include "operations/admin/doctor/doctor.hpp"
 #include "operations/admin/erasure.hpp"
@@ -19,9 +22,7 @@
 #include "operations/admin/schedules.hpp"
 #include "operations/admin/source.hpp"
 #include "operations/admin/workflows.hpp"
-#include "core/storage/query/bind.hpp"
-#include "core/storage/sql/claims/settlement.hpp"
-#include "features/workflow/sql/workflow_queries.hpp"
+#include "operations/sql/bulk_actions.hpp"
 
 #include <rowq/admin.hpp>
 

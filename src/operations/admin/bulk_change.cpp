@@ -1,12 +1,12 @@
 #include "operations/admin/bulk_change.hpp"
 
 #include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/db/conflict_retry.hpp"
 #include "operations/admin/error_groups.hpp"
 #include "operations/admin/history.hpp"
 #include "operations/admin/scan_walker.hpp"
 #include "operations/admin/source.hpp"
 #include "operations/admin/workflows.hpp"
-#include "core/storage/db/conflict_retry.hpp"
 #include "operations/sql/explain.hpp"
 
 #include <algorithm>
@@ -162,7 +162,7 @@ sql::JobView BulkChange::view_of_batch(const sql::JobView& view, std::span<const
 }
 
 // A job may have failed again, for another cause, before its row is locked.
-control::BatchTransition BulkChange::transition_in(const sql::JobView& view) const {
+transition::BatchTransition BulkChange::transition_in(const sql::JobView& view) const {
     return {
         database_,
         view,
@@ -179,7 +179,7 @@ control::BatchTransition BulkChange::transition_in(const sql::JobView& view) con
 }
 
 db::Results BulkChange::read_matching(
-    const control::BatchTransition& transition, std::span<const Id> ids) const {
+    const transition::BatchTransition& transition, std::span<const Id> ids) const {
     return read_unless_locked(
         database_, transition.calls_for(ids, {&transition.statements.check, 1}));
 }

@@ -4,6 +4,7 @@
 
 #include "core/engine/transition/transitions.hpp"
 #include "core/foundation/runtime/deadline.hpp"
+#include "features/history/recorder.hpp"
 #include "operations/admin/job_tables.hpp"
 
 #include <functional>
@@ -37,9 +38,9 @@ private:
     void change_table(const sql::JobView& view);
     void change_listed(const sql::JobView& view, std::span<const Id> ids);
     [[nodiscard]] sql::JobView view_of_batch(const sql::JobView& view, std::span<const Id> ids);
-    [[nodiscard]] control::BatchTransition transition_in(const sql::JobView& view) const;
+    [[nodiscard]] transition::BatchTransition transition_in(const sql::JobView& view) const;
     [[nodiscard]] db::Results read_matching(
-        const control::BatchTransition& transition, std::span<const Id> ids) const;
+        const transition::BatchTransition& transition, std::span<const Id> ids) const;
     [[nodiscard]] std::int64_t change_batch(
         const sql::JobView& view, std::span<const Id> ids) const;
     [[nodiscard]] std::int64_t remaining() const;
@@ -50,7 +51,7 @@ private:
     const BulkOptions& options_;
     const JobFilter& filter_;
     lifecycle::Event event_;
-    control::TransitionEffects effects_;
+    transition::TransitionEffects effects_;
     std::shared_ptr<history::Recorder> recorder_;
     Statements statements_;
     query::Inputs inputs_;

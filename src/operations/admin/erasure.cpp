@@ -1,15 +1,16 @@
 #include "operations/admin/erasure.hpp"
-#include "core/engine/preflight/topology.hpp"
-#include "core/engine/preflight/role_checks.hpp"
 
+#include "core/engine/preflight/role_checks.hpp"
+#include "core/engine/preflight/topology.hpp"
 #include "core/model/lifecycle/incarnation.hpp"
-#include "operations/admin/history.hpp"
-#include "operations/admin/workflows.hpp"
 #include "core/storage/db/conflict_retry.hpp"
 #include "features/unique/sql/unique_keys.hpp"
 #include "features/workflow/sql/promises.hpp"
 #include "features/workflow/sql/waits.hpp"
 #include "features/workflow/sql/workflow_queries.hpp"
+#include "operations/admin/history.hpp"
+#include "operations/admin/workflows.hpp"
+#include "operations/sql/bulk_actions.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -27,7 +28,7 @@ struct JobToErase {
 
     // What is stored under its id without an incarnation belongs to the newest job.
     [[nodiscard]] bool owns(const std::string& stored) const {
-        return stored.empty() ? is_newest : history::may_be_same_job(stored, incarnation);
+        return stored.empty() ? is_newest : lifecycle::may_be_same_job(stored, incarnation);
     }
 };
 
@@ -58,7 +59,8 @@ public:
                     store_.bound(history_.remove(sql::records_of_job(job.id, job.incarnation))));
                 const auto last_of_id =
                     newest_record(sql::records_of_job(job.id), run).value_or(*last);
-                job.is_newest &= history::may_be_same_job(last_of_id.incarnation, job.incarnation);
+                job.is_newest &=
+                    lifecycle::may_be_same_job(last_of_id.incarnation, job.incarnation);
             }
             add_workflow(job, signals[key], run, changes);
             if (job.is_newest) add_windows(run(db::make_call(windows_.of_job, {key})), changes);
@@ -191,15 +193,17 @@ private:
             throw tables_.invalid(policies + "; erase as a user who sees all jobs");
     }
 
-    [[nodiscard]] std::vector<control::StoredJob> rows_of(
+    [[nodiscard]] std::vector<transition::StoredJob> rows_of(
         const sql::JobView& view, std::span<const Id> ids) const {
-        return control::read_stored_jobs(view.t, tables_.read(sql::select_listed_jobs(view, ids)));
+        return transition::read_stored_jobs(
+            view.t, tables_.read(sql::select_listed_jobs(view, ids)));
     }
 
     // Citus refuses the functions of a search in a DELETE. The job is locked by then, so a unique id
     // is enough to name it.
     [[nodiscard]] bool deletes_by_id_alone() const {
-        return query_.search && preflight::is_in_distributed_schema(target_.database, target_.table) &&
+        return query_.search &&
+               preflight::is_in_distributed_schema(target_.database, target_.table) &&
                !preflight::read_catalog(target_.database, target_.table).ids_may_repeat;
     }
 
@@ -227,7 +231,7 @@ private:
             std::erase_if(
                 left, [](const auto& row) { return row.state != lifecycle::State::running; });
         } else {
-            control::BatchTransition deletion{
+            transition::BatchTransition deletion{
                 target_.database, view,     lifecycle::Event::remove, {},
                 statements,       effects_, {.now = target_.now}};
             deletion.with_changed_jobs = [&](std::span<const Id> deleted, db::Transaction& in) {
@@ -326,7 +330,7 @@ private:
         for (const auto& row : rows_of(tables_.view(), ids)) {
             const auto spared = std::erase_if(jobs, [&](const JobToErase& job) {
                 return job.id == row.id &&
-                       history::may_be_same_job(job.incarnation, row.incarnation);
+                       lifecycle::may_be_same_job(job.incarnation, row.incarnation);
             });
             if (spared > 0 && !found_rows_.contains(row.id))
                 skipped_[row.id] =
@@ -347,7 +351,7 @@ private:
 
     const JobTables tables_;
     const Target& target_ = tables_.target();
-    const control::TransitionEffects effects_ = transition_effects(target_);
+    const transition::TransitionEffects effects_ = transition_effects(target_);
     const query::RunCall read_ = [this](const db::Call& call) {
         return std::move(read_unless_locked(target_.database, {&call, 1}).front());
     };

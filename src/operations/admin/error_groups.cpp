@@ -1,8 +1,8 @@
 #include "operations/admin/error_groups.hpp"
 
 #include "core/foundation/base/value_conversions.hpp"
-#include "operations/admin/scan_walker.hpp"
 #include "core/storage/query/bind.hpp"
+#include "operations/admin/scan_walker.hpp"
 #include "operations/sql/job_queries.hpp"
 
 #include <algorithm>

@@ -136,7 +136,7 @@ private:
             return {};
         const auto t = target_.table_sql();
         const auto rows =
-            control::read_stored_jobs(t, read(sql::select_listed_jobs({t}, {&job, 1})));
+            transition::read_stored_jobs(t, read(sql::select_listed_jobs({t}, {&job, 1})));
         return rows.empty() ? last.front().run.incarnation : rows.front().incarnation;
     }
 
@@ -225,11 +225,12 @@ void set_history(const Target& target, const HistorySettings& changes) {
         static_cast<void>(HistoryReader(target, {})); // asks for a missing migration
     auto stored = configured_recorder(target)->settings().stored[changes.queue];
     stored.queue = changes.queue;
-    history_tables(target).set_history(history::overlaid(stored, changes));
+    history_tables(target).set_history(
+        changes.queue, history::encode_settings(history::overlaid(stored, changes)));
 }
 
 void reset_history(const Target& target, const std::string& queue) {
-    history_tables(target).set_history({queue});
+    history_tables(target).set_history(queue, history::encode_settings({queue}));
 }
 
 std::shared_ptr<history::Recorder> recorder_for(const Target& target) try {

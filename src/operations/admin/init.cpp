@@ -1,18 +1,19 @@
 #include "operations/admin/init.hpp"
-#include "core/engine/preflight/topology.hpp"
-#include "core/storage/sql/postgres/citus.hpp"
-#include "core/storage/query/bind.hpp"
-#include "core/engine/preflight/rules.hpp"
 
-#include "features/control/installation.hpp"
 #include "core/engine/preflight/registration.hpp"
+#include "core/engine/preflight/rules.hpp"
+#include "core/engine/preflight/topology.hpp"
+#include "core/storage/db/sqlite/url.hpp"
+#include "core/storage/query/bind.hpp"
+#include "core/storage/sql/postgres/citus.hpp"
+#include "core/storage/sql/schema/recommended_indexes.hpp"
+#include "features/control/installation.hpp"
 #include "features/control/registry.hpp"
 #include "features/control/schema.hpp"
 #include "operations/admin/doctor/doctor.hpp"
 #include "operations/admin/source.hpp"
 #include "operations/admin/table_upgrade.hpp"
-#include "core/storage/db/sqlite/url.hpp"
-#include "core/storage/sql/schema/recommended_indexes.hpp"
+#include "operations/sql/create_table.hpp"
 
 #include <rowq/broker.hpp>
 #include <rowq/error.hpp>
@@ -40,13 +41,15 @@ void require_key_column(const sql::Catalog& catalog, std::string_view table, Ord
 
 // A worker would refuse these settings, but only after they have been registered.
 void check_distributed_schema(
-    db::Database& database, const sql::ControlSql& control, const TableSpec& table, bool has_trigger) {
+    db::Database& database, const sql::ControlSql& control, const TableSpec& table,
+    bool has_trigger) {
     if (database.kind() != db::Kind::postgres || !database.server().has_citus) return;
     const auto select = sql::select_distributed_schema(control.postgres_schema_name());
     if (query::fetch(database, select, {}).rows() == 0) return;
     const std::string queue;
     const SubscriptionOptions defaults;
-    const preflight::Request worker{.table = table, .queue = queue, .options = defaults, .lease = {}};
+    const preflight::Request worker{
+        .table = table, .queue = queue, .options = defaults, .lease = {}};
     preflight::throw_errors(preflight::check_topology(
         {.citus = preflight::CitusTable{.in_distributed_schema = true}},
         preflight::features_of(worker, database.kind())));
@@ -108,10 +111,12 @@ bool init(
     const auto adapted = sql::with_existing_columns(options, catalog);
     const TableSpec table = sql::indexed_init_table(dialect, adapted);
     if (!catalog.columns.empty()) require_key_column(catalog, options.table, options.ordering());
-    check_distributed_schema(database, schema.statements(), TableSpec(sql::init_description(options)), options.notify_trigger);
+    check_distributed_schema(
+        database, schema.statements(), TableSpec(sql::init_description(options)),
+        options.notify_trigger);
     control::prepare_for_creation(schema, table);
     if (!catalog.columns.empty()) check_created(database, options); // before adding any index
-    for (const auto& statement : dialect.init_ddl(adapted)) schema.write(statement);
+    for (const auto& statement : sql::init_ddl(database.kind(), adapted)) schema.write(statement);
     TableUpgrade upgrade(database, options, lock_timeout);
     if (adapted.exists)
         upgrade.add_indexes();
@@ -129,9 +134,9 @@ bool is_initialized(
     if (catalog.columns.empty()) return false;
     const TableSpec table =
         sql::indexed_init_table(dialect, sql::with_existing_columns(options, catalog));
-    const auto registered = control::look_up_registration(schema).registration;
+    const auto registered = schema.look_up_registration().registration;
     return registered ==
-               control::registration_of(control::with_registered_key(table, registered)) &&
+               preflight::registration_of(preflight::with_registered_key(table, registered)) &&
            sql::index_advice(dialect, table, catalog).empty();
 }
 
@@ -273,11 +278,11 @@ StandardTableSql standard_table_sql(Broker& broker, const StandardTableOptions& 
     const auto wanted = to_init_options(options);
     const auto schema = control_schema(broker, options.name);
     const auto& control = schema.statements();
-    const auto settings =
-        detail::control::registration_of(detail::TableSpec(detail::sql::init_description(wanted)));
+    const auto settings = detail::preflight::registration_of(
+        detail::TableSpec(detail::sql::init_description(wanted)));
     StandardTableSql sql{
         detail::control::migration_sql(schema),
-        control.dialect().init_ddl(wanted),
+        detail::sql::init_ddl(control.kind(), wanted),
         {control.write_registration(settings, false)}};
     sql.control_tables.push_back(control.delete_registration_if_dropped());
     std::ranges::move(
@@ -305,9 +310,9 @@ std::optional<Table<void>> open_standard_table(
                 name, shell_operand(name)));
     const bool has_lease = catalog.find("locked_until") != nullptr;
     auto schema = control_schema(broker, name);
-    const auto registered = detail::control::look_up_registration(schema).registration;
+    const auto registered = schema.look_up_registration().registration;
     // If the table has lost its lease column, other commands still work and a broker refuses it.
-    const auto strategy = detail::control::parse_claim(registered ? registered->claim : "");
+    const auto strategy = detail::preflight::parse_claim(registered ? registered->claim : "");
     if (registered && strategy && (has_lease || strategy != ClaimStrategy::lease)) {
         options.strategy = *strategy;
         options.lock_key = registered->lock_key;
@@ -322,7 +327,7 @@ std::optional<Table<void>> open_standard_table(
                 "{} uses the lease strategy, which has no lock key; leave the key out, or {}", name,
                 registered ? fmt::format(
                                  "stop the table's workers and run \"{}\"",
-                                 detail::control::replace_command(name, {"advisory", lock_key}))
+                                 detail::preflight::replace_command(name, {"advisory", lock_key}))
                            : "create the table with rowq init --claim advisory"));
     if (!lock_key.empty()) {
         options.strategy = ClaimStrategy::advisory;
@@ -388,7 +393,7 @@ void register_table(Broker& broker, const AnyTable& table, const RegisterOptions
 void register_table(
     Broker& broker, std::string_view table, const Registration& settings,
     const RegisterOptions& options) {
-    const auto claim = detail::control::parse_claim(settings.claim);
+    const auto claim = detail::preflight::parse_claim(settings.claim);
     if (!claim)
         throw Error(
             ErrorCode::invalid_config, "the claim strategy must be lease, row-lock or advisory")
@@ -403,7 +408,7 @@ void register_table(
     register_table(broker, standard_table(like), options);
 }
 
-std::string to_string(const Registration& settings) { return detail::control::summary(settings); }
+std::string to_string(const Registration& settings) { return detail::preflight::summary(settings); }
 
 bool unregister_table(Broker& broker, std::string_view table) {
     auto schema = control_schema(broker, table);

@@ -5,9 +5,9 @@
 #include "core/foundation/base/json_object.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/foundation/runtime/deadline.hpp"
+#include "core/storage/query/bind.hpp"
 #include "operations/admin/error_groups.hpp"
 #include "operations/admin/scan_walker.hpp"
-#include "core/storage/query/bind.hpp"
 #include "operations/sql/job_queries.hpp"
 
 #include <fmt/format.h>

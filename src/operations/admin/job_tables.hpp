@@ -1,9 +1,9 @@
 // The table that holds an Admin's jobs, and what the workers report about them, for one call.
 #pragma once
 
+#include "core/storage/sql/states/job_view.hpp"
 #include "features/control/shared_state.hpp"
 #include "operations/admin/source.hpp"
-#include "core/storage/sql/states/job_view.hpp"
 
 #include <map>
 #include <span>

@@ -1,9 +1,9 @@
 #include "operations/admin/limits.hpp"
 
-#include "features/limits/limit_ledger.hpp"
-#include "features/limits/limit_usage.hpp"
-#include "features/limits/limit_store.hpp"
 #include "features/control/shared_state.hpp"
+#include "features/limits/limit_ledger.hpp"
+#include "features/limits/limit_store.hpp"
+#include "features/limits/limit_usage.hpp"
 #include "operations/admin/job_tables.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -25,16 +25,17 @@ void for_each_limit(db::Database& database, const TableSpec& table, const Visit&
     const auto access = shared.locate();
     if (access == control::TableAccess::missing) return;
     shared.schema().require(access, "a limit", shared.grants());
-    admission::LimitLedger ledger(database, shared.limit_store().statements(), timeouts);
-    for (const auto& limit : shared.directives().limits) visit(limit, ledger);
+    const limits::LimitStore store(shared);
+    limits::LimitLedger ledger(database, store.statements(), timeouts);
+    for (const auto& limit : store.read()) visit(limit, ledger);
 }
 
-std::optional<ReachedLimit> if_reached(const Limit& limit, const admission::LimitLedger::Row& row) {
+std::optional<ReachedLimit> if_reached(const Limit& limit, const limits::LimitLedger::Row& row) {
     ReachedLimit reached{limit};
     if (limit.concurrency && row.usage.slots_in_use() >= *limit.concurrency)
         reached.slots_in_use = row.usage.slots_in_use();
     if (limit.rate) {
-        const admission::TokenBucket bucket(*limit.rate, row.usage.refilled_at, row.now);
+        const limits::TokenBucket bucket(*limit.rate, row.usage.refilled_at, row.now);
         // Workers wait for a batch of tokens, so the bucket of a high rate is hardly ever empty.
         if (bucket.tokens() < bucket.batch()) reached.next_token = bucket.time_of(bucket.batch());
     }
@@ -45,19 +46,20 @@ std::optional<ReachedLimit> if_reached(const Limit& limit, const admission::Limi
 } // namespace
 
 void set_limit(db::Database& database, const TableSpec& table, const Limit& limit) {
-    control::check_limit(table, limit);
-    require_shared_state(database, table, "a limit").limit_store().set(limit);
+    limits::check_limit(table, limit);
+    limits::LimitStore(require_shared_state(database, table, "a limit")).set(limit);
 }
 
 bool delete_limit(
     db::Database& database, const TableSpec& table, const std::string& queue,
     bool per_partition_key) {
-    control::check_limit_queue(table, queue);
+    limits::check_limit_queue(table, queue);
     auto shared = require_shared_state(database, table, "a limit");
-    const auto subject = control::limit_subject({queue, per_partition_key});
+    const limits::LimitStore store(shared);
+    const auto subject = limits::limit_subject({queue, per_partition_key});
     const auto live = shared.workers();
     if (const auto* declarer = control::newest_declarer(live, subject)) {
-        if (shared.limit_store().end_override(queue, per_partition_key)) return true;
+        if (store.end_override(queue, per_partition_key)) return true;
         throw Error(
             ErrorCode::invalid_config,
             fmt::format(
@@ -65,19 +67,18 @@ bool delete_limit(
                 printable(declarer->name)),
             {.table = table.name()});
     }
-    const bool was_set =
-        std::ranges::count(shared.directives().limits, subject, control::limit_subject) > 0;
-    shared.limit_store().remove(queue, per_partition_key);
+    const bool was_set = std::ranges::count(store.read(), subject, limits::limit_subject) > 0;
+    store.remove(queue, per_partition_key);
     return was_set;
 }
 
 std::vector<LimitStatus> list_limits(db::Database& database, const TableSpec& table) {
     std::vector<LimitStatus> all;
-    for_each_limit(database, table, [&](const Limit& limit, admission::LimitLedger& ledger) {
+    for_each_limit(database, table, [&](const Limit& limit, limits::LimitLedger& ledger) {
         LimitStatus status{limit};
         const auto rows = limit.per_partition_key
                               ? ledger.read_keys(limit.queue)
-                              : std::vector{ledger.read(admission::AccountId{limit.queue})};
+                              : std::vector{ledger.read(limits::AccountId{limit.queue})};
         for (const auto& row : rows) {
             if (limit.concurrency) status.slots_in_use += row.usage.slots_in_use();
             if (if_reached(limit, row)) ++status.reached;
@@ -87,7 +88,7 @@ std::vector<LimitStatus> list_limits(db::Database& database, const TableSpec& ta
     if (all.empty()) return all;
     const auto declared = require_shared_state(database, table, "a limit").declarations();
     for (auto& status : all)
-        status.declared = declared.contains(control::limit_subject(status.limit));
+        status.declared = declared.contains(limits::limit_subject(status.limit));
     return all;
 }
 
@@ -95,13 +96,12 @@ std::vector<ReachedLimit> reached_limits(
     db::Database& database, const TableSpec& table, const std::string& queue,
     const std::optional<std::string>& partition_key) {
     std::vector<ReachedLimit> all;
-    for_each_limit(database, table, [&](const Limit& limit, admission::LimitLedger& ledger) {
+    for_each_limit(database, table, [&](const Limit& limit, limits::LimitLedger& ledger) {
         if (limit.queue != queue || (limit.per_partition_key && !partition_key)) return;
-        const auto usage_row =
-            limit.per_partition_key
-                ? admission::key_usage_row(database.kind(), partition_key.value())
-                : admission::queue_usage_row;
-        if (auto reached = if_reached(limit, ledger.read(admission::AccountId{queue, usage_row})))
+        const auto usage_row = limit.per_partition_key
+                                   ? limits::key_usage_row(database.kind(), partition_key.value())
+                                   : limits::queue_usage_row;
+        if (auto reached = if_reached(limit, ledger.read(limits::AccountId{queue, usage_row})))
             all.push_back(std::move(*reached));
     });
     return all;

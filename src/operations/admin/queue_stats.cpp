@@ -1,14 +1,14 @@
 #include "operations/admin/queue_stats.hpp"
 
 #include "core/foundation/base/value_conversions.hpp"
-#include "operations/admin/job_list.hpp"
-#include "operations/admin/scan_walker.hpp"
-#include "operations/admin/workflows.hpp"
-#include "operations/sql/job_queries.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
 #include "core/storage/sql/states/job_view.hpp"
 #include "features/workflow/sql/wakeups.hpp"
 #include "features/workflow/sql/workflow_queries.hpp"
+#include "operations/admin/job_list.hpp"
+#include "operations/admin/scan_walker.hpp"
+#include "operations/admin/workflows.hpp"
+#include "operations/sql/job_queries.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,8 +3,9 @@
 #include "core/engine/broker/broker_core.hpp"
 #include "core/engine/broker/signal_guard.hpp"
 #include "core/engine/claim/schema_tracker.hpp"
-#include "operations/admin/explain/explain.hpp"
+#include "core/storage/sql/claims/predicates.hpp"
 #include "features/control/sql/cancel.hpp"
+#include "operations/admin/explain/explain.hpp"
 
 #include <fmt/format.h>
 

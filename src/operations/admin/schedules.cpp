@@ -1,9 +1,9 @@
 #include "operations/admin/schedules.hpp"
 
+#include "core/foundation/base/value_conversions.hpp"
 #include "features/control/shared_state.hpp"
 #include "features/cron/definition.hpp"
 #include "features/cron/schedule_changes.hpp"
-#include "core/foundation/base/value_conversions.hpp"
 #include "operations/admin/job_tables.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -29,7 +29,7 @@ struct OpenSchedules {
     }
 
     const detail::TableSpec& table;
-    const detail::PushEffectsByTable& effects;
+    const detail::workflow::PushEffectsByTable& effects;
     std::shared_ptr<detail::db::Database> database;
     detail::cron::ScheduleStore store;
 };
@@ -90,7 +90,7 @@ bool Admin::delete_schedule(const std::string& name) const {
             return false;
         const auto live =
             detail::admin::require_shared_state(*open.database, open.table, "a schedule").workers();
-        const auto* declarer = control::newest_declarer(live, control::schedule_subject(name));
+        const auto* declarer = control::newest_declarer(live, detail::cron::schedule_subject(name));
         if (declarer == nullptr) return open.store.remove(name);
         if (open.store.end_override(name)) return true;
         throw Error(

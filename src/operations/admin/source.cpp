@@ -1,11 +1,11 @@
 #include "operations/admin/source.hpp"
 
 #include "core/engine/claim/open_queue.hpp"
-#include "features/control/registry.hpp"
 #include "core/engine/notify/notifier.hpp"
 #include "core/engine/preflight/config_checks.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/query/bind.hpp"
+#include "features/control/registry.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -19,7 +19,7 @@ namespace rowq::detail::admin {
 Source::Source(Broker& broker, TableSpec table)
     : database_(database_of(broker)),
       notifier_(notifier_of(broker)),
-      push_effects_(push_effects_of(broker)),
+      push_effects_(workflow::push_effects_of(Access::core(broker))),
       table_(std::move(table)) {}
 
 std::shared_ptr<db::Database> Source::database() const {
@@ -38,7 +38,8 @@ Target Source::open() const try {
     const auto connection = database();
     const auto& dialect = sql::dialect_for(connection->kind());
     auto catalog = require_table(*connection, table_);
-    auto table = checked_table(dialect, control::with_registered_key(*connection, table_), catalog);
+    auto table =
+        checked_table(dialect, preflight::with_registered_key(*connection, table_), catalog);
     catalog.indexes = read_indexes(*connection, table);
     auto now = connection->timeline().wall_time();
     if (const auto clock = dialect.server_clock())

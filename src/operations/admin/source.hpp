@@ -1,11 +1,11 @@
 // The table that an Admin operates on.
 #pragma once
 
-#include "core/engine/publish/inserts.hpp"
 #include "core/storage/db/database.hpp"
 #include "core/storage/db/fork.hpp"
 #include "core/storage/sql/schema/catalog.hpp"
 #include "core/storage/sql/table_sql.hpp"
+#include "features/workflow/push.hpp"
 
 #include <rowq/admin.hpp>
 
@@ -40,7 +40,9 @@ public:
     // Throws `closed` if the broker is gone. Does not connect.
     [[nodiscard]] std::shared_ptr<db::Database> database() const;
     [[nodiscard]] const TableSpec& described() const noexcept { return table_; }
-    [[nodiscard]] const PushEffectsByTable& push_effects() const noexcept { return push_effects_; }
+    [[nodiscard]] const workflow::PushEffectsByTable& push_effects() const noexcept {
+        return push_effects_;
+    }
 
     // A copy that uses another database, which the caller must keep alive.
     [[nodiscard]] Source through(const std::shared_ptr<db::Database>& other) const;
@@ -55,7 +57,7 @@ private:
     db::OwningProcess process_;
     std::weak_ptr<db::Database> database_;
     std::weak_ptr<notify::Notifier> notifier_;
-    PushEffectsByTable push_effects_;
+    workflow::PushEffectsByTable push_effects_;
     TableSpec table_;
 };
 

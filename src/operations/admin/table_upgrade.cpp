@@ -2,6 +2,7 @@
 
 #include "core/engine/preflight/topology.hpp"
 #include "core/storage/db/pool.hpp"
+#include "operations/sql/create_table.hpp"
 
 #include <array>
 #include <utility>

@@ -1,11 +1,11 @@
 #include "operations/admin/workflows.hpp"
 
-#include "features/workflow/effects.hpp"
 #include "core/foundation/base/value_conversions.hpp"
-#include "operations/admin/doctor/examination.hpp"
-#include "operations/admin/job_list.hpp"
+#include "features/workflow/effects.hpp"
 #include "features/workflow/sql/job_groups.hpp"
 #include "features/workflow/sql/workflow_queries.hpp"
+#include "operations/admin/doctor/examination.hpp"
+#include "operations/admin/job_list.hpp"
 
 #include <algorithm>
 #include <array>
@@ -201,7 +201,7 @@ std::shared_ptr<const Clock> clock_at(const Target& target) {
     return std::make_shared<Stopped>(target.now);
 }
 
-control::TransitionEffects transition_effects(const Target& target) {
+transition::TransitionEffects transition_effects(const Target& target) {
     return workflow::transition_effects(std::make_shared<workflow::Store>(
         target.connection, clock_at(target), std::weak_ptr<notify::Notifier>(), target.table));
 }

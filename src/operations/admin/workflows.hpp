@@ -59,7 +59,7 @@ private:
 // A clock for a Store that stands still at the target's time.
 [[nodiscard]] std::shared_ptr<const Clock> clock_at(const Target& target);
 
-[[nodiscard]] control::TransitionEffects transition_effects(const Target& target);
+[[nodiscard]] transition::TransitionEffects transition_effects(const Target& target);
 
 // When an active wait began.
 [[nodiscard]] inline Timestamp began_at(const sql::Wait& wait) {

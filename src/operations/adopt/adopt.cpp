@@ -1,10 +1,10 @@
 // Implements rowq::propose_table(): infers the roles, and reviews the result as a worker would.
-#include "features/control/registry.hpp"
 #include "core/engine/preflight/config_checks.hpp"
 #include "core/engine/preflight/role_checks.hpp"
-#include "operations/adopt/infer_roles.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
 #include "core/storage/sql/schema/recommended_indexes.hpp"
+#include "features/control/registry.hpp"
+#include "operations/adopt/infer_roles.hpp"
 
 #include <rowq/config.hpp>
 #include <rowq/internal/adopt.hpp>
@@ -62,7 +62,7 @@ void review(Proposal& proposal, Broker& broker, db::Database& database) try {
 // Adds the claim settings that the table's workers must use.
 void add_registration(Proposal& proposal, db::Database& database) {
     control::Schema schema(database, proposal.table);
-    const auto registered = control::look_up_registration(schema).registration;
+    const auto registered = schema.look_up_registration().registration;
     if (!registered) return;
     std::erase_if(proposal.settings, [](const Setting& setting) { return setting.key == "order"; });
     if (registered->claim != "lease")

@@ -1,9 +1,9 @@
 #include "operations/adopt/infer_roles.hpp"
 
 #include "core/engine/claim/open_queue.hpp"
-#include "operations/adopt/infer_status.hpp"
-#include "features/unique/sql/unique_keys.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
+#include "features/unique/sql/unique_keys.hpp"
+#include "operations/adopt/infer_status.hpp"
 #include "operations/sql/table_survey.hpp"
 
 #include <fmt/format.h>

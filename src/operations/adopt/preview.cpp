@@ -2,8 +2,8 @@
 #include "core/engine/claim/open_queue.hpp"
 #include "core/engine/preflight/role_checks.hpp"
 #include "core/foundation/base/value_conversions.hpp"
-#include "operations/adopt/table_survey.hpp"
 #include "core/storage/sql/claims/settlement.hpp"
+#include "operations/adopt/table_survey.hpp"
 #include "operations/sql/table_survey.hpp"
 
 #include <rowq/broker.hpp>

@@ -1,6 +1,6 @@
 // The keys of the configuration file, and the rules between them that need no database.
-#include "features/cron/definition.hpp"
 #include "core/model/table/description.hpp"
+#include "features/cron/definition.hpp"
 #include "operations/config/entry.hpp"
 #include "operations/config/options.hpp"
 

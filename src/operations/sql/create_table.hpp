@@ -9,23 +9,35 @@
 
 namespace rowq::detail::sql {
 
+// Options for the standard table that `rowq init` creates.
+struct InitOptions {
+    std::string table = "rowq_jobs";
+    ClaimStrategy strategy = ClaimStrategy::lease;
+    std::string lock_key = {};            // advisory strategy only; empty: the default
+    bool notify_trigger = false;          // add a NOTIFY trigger, if the database has notifications
+    bool done_jobs = false;               // add processed_at, so that finished jobs stay
+    bool binary_payload = false;          // the payload column takes any bytes
+    std::vector<Role> omitted_roles = {}; // see with_existing_columns()
+    std::optional<Ordering> order = {};
+    bool key_index = false; // add the index for claims of one partition key
+    bool exists = false;    // the name resolves to a table, so the DDL omits it and its indexes
+    bool has_required_key = false; // that table's partition key is NOT NULL
+
+    [[nodiscard]] Ordering ordering() const noexcept { return order.value_or(Ordering::none); }
+};
+
 // The description of the standard table.
 [[nodiscard]] Description init_description(const InitOptions& options);
 
-// Sets the options that select columns to match an existing table, which may come from an earlier
-// version of `rowq init`. Changes nothing if the catalog is empty.
+// Sets the options that select columns to match an existing table.
+// Changes nothing if the catalog is empty.
 [[nodiscard]] InitOptions with_existing_columns(InitOptions options, const Catalog& catalog);
 
 // The table whose required_indexes() `rowq init` creates.
 [[nodiscard]] TableSpec indexed_init_table(const Dialect& dialect, const InitOptions& options);
 
-// The implementations of Dialect::init_ddl().
-[[nodiscard]] std::vector<std::string> postgres_create_table(
-    const Dialect& dialect, const InitOptions& options);
-[[nodiscard]] std::vector<std::string> mysql_create_table(
-    const Dialect& dialect, const InitOptions& options, std::size_t max_name);
-[[nodiscard]] std::vector<std::string> sqlite_create_table(
-    const Dialect& dialect, const InitOptions& options);
+// The statements that create the standard table. They can be repeated.
+[[nodiscard]] std::vector<std::string> init_ddl(db::Kind kind, const InitOptions& options);
 
 // The statements that bring an existing table up to date. `options` come from with_existing_columns().
 [[nodiscard]] std::vector<std::string> missing_columns_ddl(
@@ -46,8 +58,5 @@ struct ConcurrentIndex {
 // Empty on other databases.
 [[nodiscard]] std::optional<ConcurrentIndex> concurrent_index(
     const Dialect& dialect, const TableSpec& table, std::string index_ddl);
-
-// For a standard table from before kinds existed.
-[[nodiscard]] std::string add_kind_column_ddl(const Dialect& dialect, std::string_view table);
 
 } // namespace rowq::detail::sql

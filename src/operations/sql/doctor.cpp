@@ -1,9 +1,9 @@
 #include "operations/sql/doctor.hpp"
 
 #include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/sql/schema/column_types.hpp"
 #include "features/cron/sql/schedules.hpp"
 #include "features/unique/sql/unique_keys.hpp"
-#include "core/storage/sql/schema/column_types.hpp"
 
 #include <algorithm>
 #include <array>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "core/storage/db/query.hpp"
-#include "features/control/sql/control_tables.hpp"
 #include "core/storage/sql/table_sql.hpp"
+#include "features/control/sql/control_tables.hpp"
 
 #include <rowq/diagnosis.hpp>
 

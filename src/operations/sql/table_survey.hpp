@@ -1,20 +1,9 @@
-// The queries that examine a table's rows and constraints, for `rowq adopt` and startup checks.
+// The queries that examine a table's rows and constraints, for `rowq adopt`.
 #pragma once
 
-#include "core/storage/sql/table_sql.hpp"
+#include "core/storage/sql/schema/column_contents.hpp"
 
 namespace rowq::detail::sql {
-
-// Selects up to 50 distinct values of `column`, without NULL. Reads only the first and the last
-// `rows` rows by id, so it is fast on any table.
-[[nodiscard]] Statement select_sample(
-    const Dialect& dialect, const TableSpec& table, std::string_view column, int rows);
-
-// Of the same rows, selects "1" if any has a described status, and "0" if any has not.
-[[nodiscard]] Statement select_status_matches(const TableSql& t, int rows);
-
-// The end of a table, in id order, from which a query reads a bounded number of rows.
-enum class TableEnd : std::uint8_t { first, last };
 
 // Selects the id and then all of the catalog's columns. Texts are cut short, and bytes become "?".
 [[nodiscard]] Statement select_sample_rows(const TableSql& t, TableEnd end, int rows);
@@ -56,13 +45,5 @@ struct FilterTemplates {
 // The most characters that a term such as "length(column) <= 500" in `definitions` allows.
 [[nodiscard]] std::optional<int> length_allowed_by(
     const std::string& definitions, std::string_view column);
-
-// Selects SQL texts that include the table's CHECK constraints.
-[[nodiscard]] Statement select_check_constraints(db::Kind kind, const TableSpec& table);
-
-// Returns the strings of a constraint CHECK (column IN ('a', 'b')) in `definitions`, in any
-// database's spelling. Ignores constraints that contain further conditions.
-[[nodiscard]] std::vector<std::string> values_allowed_by(
-    std::string definitions, std::string_view column);
 
 } // namespace rowq::detail::sql

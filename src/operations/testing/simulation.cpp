@@ -2,6 +2,9 @@
 
 #include "core/engine/claim/schema_tracker.hpp"
 #include "core/storage/sql/claims/poll_queries.hpp"
+#include "features/cron/feature.hpp"
+#include "features/limits/limit_gate.hpp"
+#include "features/workflow/feature.hpp"
 
 #include <fmt/format.h>
 
@@ -99,9 +102,9 @@ void Simulation::warn_about_server_clock(BrokerCore& broker) {
     if (has_warned_ || !has_real_clock(broker)) return;
     const auto is_planned = [](Time run) { return run != runtime::never; };
     const auto waits_for_limit = [](const auto& one) {
-        return one->admission().limited() && one->held_until() != runtime::never;
+        return limits::LimitGate::of(*one).is_limited() && one->held_until() != runtime::never;
     };
-    has_warned_ = std::ranges::any_of(broker.next_scheduled_runs(), is_planned) ||
+    has_warned_ = std::ranges::any_of(broker.feature<cron::Feature>().next_runs(), is_planned) ||
                   std::ranges::any_of(broker.consumers(), waits_for_limit);
     if (has_warned_)
         broker.observer()->on(
@@ -182,15 +185,15 @@ Simulation::Time Simulation::next_due_time() const {
 
 std::vector<Simulation::Time> Simulation::due_times_of(BrokerCore& broker) const {
     std::vector<Time> times;
-    if (!has_real_clock(broker)) times = broker.next_scheduled_runs();
-    for (const Timestamp due : broker.component().due_times())
+    if (!has_real_clock(broker)) times = broker.feature<cron::Feature>().next_runs();
+    for (const Timestamp due : broker.feature<workflow::Feature>().due_times())
         times.push_back(on_timeline_of(broker, due));
     Timestamp done_until = broker.clock()->now(); // read first, so that the result is never late
     done_until -= std::chrono::ceil<Timestamp::duration>(timeline_.now() - done_until_);
     for (const auto& consumer : broker.consumers()) {
         times.push_back(
             on_timeline_of(broker, first_due_time_after(done_until, consumer->queue())));
-        if (!has_real_clock(broker) || !consumer->admission().limited())
+        if (!has_real_clock(broker) || !limits::LimitGate::of(*consumer).is_limited())
             times.push_back(consumer->held_until());
     }
     return times;

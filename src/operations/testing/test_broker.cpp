@@ -1,6 +1,7 @@
 // A broker for tests that records handler calls, can advance its clock, and can wait until idle.
 #include "core/foundation/platform/threads.hpp"
 #include "core/foundation/runtime/deadline.hpp"
+#include "features/workflow/feature.hpp"
 #include "operations/testing/simulation.hpp"
 
 #include <rowq/admin.hpp>
@@ -93,7 +94,7 @@ TestBroker::TestBroker(
 }
 
 void TestBroker::replay_after_steps(bool enabled) {
-    member_->component().replay_after_steps(enabled);
+    member_->feature<detail::workflow::Feature>().replay_after_steps(enabled);
 }
 
 void TestBroker::wait_until_quiet(std::chrono::milliseconds limit) {

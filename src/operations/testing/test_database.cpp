@@ -1,9 +1,9 @@
 // A temporary, isolated database for one test.
 #include "core/foundation/base/value_conversions.hpp"
-#include "operations/testing/simulation.hpp"
 #include "core/storage/db/database.hpp"
 #include "core/storage/db/url.hpp"
 #include "core/storage/sql/dialect.hpp"
+#include "operations/testing/simulation.hpp"
 
 #include <rowq/testing.hpp>
 

@@ -8,5 +8,7 @@ find_package(SQLite3 REQUIRED)
 
 add_subdirectory(../../.. rowq)
 
+# LIBRARIES lets the test also try rowq::core, alone and together with rowq::rowq.
+set(LIBRARIES rowq::rowq CACHE STRING "What the example links")
 add_executable(welcome ../../../examples/cpp/welcome.cpp)
-target_link_libraries(welcome PRIVATE rowq::rowq)
+target_link_libraries(welcome PRIVATE ${LIBRARIES})

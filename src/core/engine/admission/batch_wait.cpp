@@ -5,11 +5,11 @@
 
 namespace rowq::detail::admission {
 
-Admission::Result BatchWait::claim(Admission& admission, const Admission::Request& request) {
+Admitted BatchWait::claim(Admission& admission, const Request& request) {
     if (!enabled()) return admission.claim(request);
     if (const Time start = poll_start_time(request.filter, request.limit);
         start > queue_.timeline.now()) {
-        Admission::Result postponed;
+        Admitted postponed;
         if (start != Time::max()) postponed.rescan_at = start;
         postponed.blocked = !in_flight_.empty(); // a new job may reuse the id of a settled one
         return postponed;

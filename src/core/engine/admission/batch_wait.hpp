@@ -26,7 +26,7 @@ public:
     void set_in_flight(std::set<Id> ids) noexcept { in_flight_ = std::move(ids); }
 
     // Claims jobs, unless the batch should wait. The result then says when to claim again.
-    [[nodiscard]] Admission::Result claim(Admission& admission, const Admission::Request& request);
+    [[nodiscard]] Admitted claim(Admission& admission, const Request& request);
 
 private:
     using Time = runtime::Time;

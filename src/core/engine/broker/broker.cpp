@@ -1,10 +1,7 @@
-// Implements rowq::Broker by forwarding to BrokerCore, and plugs in what is built on the core.
+// Implements rowq::Broker by forwarding to BrokerCore. Calls that need a feature are in its folder.
 #include "core/engine/broker/broker_core.hpp"
 #include "core/engine/publish/push_plan.hpp"
-#include "features/workflow/effects.hpp"
-#include "features/workflow/workflow.hpp"
 #include "core/foundation/runtime/deadline.hpp"
-#include "core/storage/query/server_clock.hpp"
 
 #include <rowq/broker.hpp>
 #include <rowq/internal/background.hpp>
@@ -55,9 +52,7 @@ Subscription add_subscription(
 } // namespace
 
 Broker::Broker(std::string_view url, const BrokerOptions& options)
-    : core_(std::make_unique<detail::BrokerCore>(url, detail::Access::config(options))) {
-    core_->set_component(detail::workflow::make_component(*core_));
-}
+    : core_(std::make_unique<detail::BrokerCore>(url, detail::Access::config(options))) {}
 Broker::Broker(Broker&&) noexcept = default;
 Broker& Broker::operator=(Broker&& other) noexcept {
     Broker previous(std::move(other));
@@ -72,32 +67,6 @@ Broker::~Broker() {
         // A handler has called exit(), and cannot wait for itself. The other threads still need the core.
         core_.release()->stop_in_background();
     }
-}
-
-void Broker::schedule(const AnyTable& table, const Schedule& schedule) {
-    owned_core(*core_).declare(detail::TableSpec(detail::Access::description(table)), schedule);
-}
-
-void Broker::schedule(const AnyTable& table, const Schedule& schedule, const AnyJob& job) {
-    if (!schedule.kind.empty() || !schedule.payload.empty())
-        throw Error(
-            ErrorCode::invalid_config,
-            "the job gives the schedule its kind and its payload: leave both out")
-            .at(table.name(), "");
-    const detail::TableSpec described(detail::Access::description(table));
-    detail::check_payload(described, job.payload());
-    const JobType& type = job.type();
-    Schedule filled = schedule;
-    filled.kind = type.kind;
-    filled.payload = detail::payload_bytes(job.payload());
-    if (filled.queue.empty()) filled.queue = queue_of(type, described);
-    if (!filled.priority) filled.priority = type.priority;
-    if (!filled.expires) filled.expires = type.expires;
-    owned_core(*core_).declare(described, filled);
-}
-
-void Broker::limit(const AnyTable& table, const Limit& limit) {
-    owned_core(*core_).declare(detail::TableSpec(detail::Access::description(table)), limit);
 }
 
 void Broker::check() { owned_core(*core_).check(); }
@@ -167,19 +136,8 @@ std::weak_ptr<Observer> observer_of(Broker& broker) {
 const std::vector<std::shared_ptr<Middleware>>& middleware_of(Broker& broker) {
     return detail::Access::core(broker).middleware();
 }
-PushEffectsByTable push_effects_of(BrokerCore& core) {
-    return [database = std::weak_ptr(core.database()),
-            clock = query::estimated_clock(*core.database()), broker_clock = core.clock(),
-            notifier = std::weak_ptr(core.notifier())](const TableSpec& table) {
-        return workflow::push_effects(
-            std::make_shared<workflow::Store>(database, clock, notifier, table, broker_clock));
-    };
-}
-PushEffectsByTable push_effects_of(Broker& broker) {
-    return push_effects_of(owned_core(Access::core(broker)));
-}
-control::TransitionEffects control::transition_effects_of(Broker& broker, const TableSpec& table) {
-    return workflow::transition_effects(std::make_shared<workflow::Store>(broker, table));
+PushHooks push_hooks_of(Broker& broker, const TableSpec& table) {
+    return Access::core(broker).push_hooks(table);
 }
 } // namespace detail
 

@@ -8,14 +8,12 @@
 #include "core/engine/claim/schema_tracker.hpp"
 #include "core/engine/claim/session_claim.hpp"
 #include "core/engine/consume/inbox.hpp"
-#include "features/control/installation.hpp"
 #include "core/foundation/platform/threads.hpp"
 #include "core/storage/query/server_clock.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <future>
 
 namespace rowq::detail {
 
@@ -126,6 +124,7 @@ BrokerCore::BrokerCore(std::string_view url, const BrokerConfig& options)
       }) {
     if (auto* pool = database_->pool()) pool->on_connecting([this] { pool_upkeep_.start(); });
     if (options_.uses_database_clock) options_.clock = query::server_clock(database_, runtime_);
+    broker::install_features(*this);
 }
 
 BrokerCore::~BrokerCore() {
@@ -134,10 +133,7 @@ BrokerCore::~BrokerCore() {
     stopper_.stop();
     // These call into the consumers, so they must stop before the consumers are destroyed.
     timeouts_.clear();
-    declarations_.runners().clear();
-    for (auto& [table, declarer] : declarations_.declarers()) declarer.stop();
-    for (auto& agent : agents_) agent.stop();
-    key_upkeep_.clear();
+    for (const auto& feature : features_) feature->stop();
     retention_.reset();
     if (monitor_) monitor_->stop();
     // Consumers wake each other, so join all of them before destroying any.
@@ -147,6 +143,7 @@ BrokerCore::~BrokerCore() {
     monitor_.reset();
     notifier_->finish();
     database_->close();
+    while (!features_.empty()) features_.pop_back(); // each may use those before it
 }
 
 void BrokerCore::add(consume::SubscriptionConfig config) {
@@ -170,7 +167,7 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
             ErrorCode::already_subscribed);
     if (!monitor_) monitor_ = std::make_unique<claim::DisconnectMonitor>();
     if (!settler_) settler_ = std::make_unique<claim::Settler>(*database_);
-    polls_.try_emplace(table, std::make_shared<control::TablePoll>(*database_));
+    polls_.try_emplace(table, std::make_shared<notify::TablePoll>(*database_));
     const auto& added = subscriptions_.emplace_back(std::move(config));
     queues_.emplace(added.table.name(), added.queue);
 }
@@ -199,26 +196,27 @@ void BrokerCore::keep_only(consume::SubscriptionConfig config, std::shared_ptr<O
     options_.observer = std::move(observer);
 }
 
-void BrokerCore::declare(const TableSpec& table, const broker::Declaration& declaration) {
+void BrokerCore::before_start(
+    const std::string& table, std::string_view hint, const std::function<void()>& change) {
     const std::lock_guard lock(mutex_);
     if (state_ != State::starting)
-        throw Error(
-            ErrorCode::closed,
-            "the broker has started or stopped: use Admin::add_schedule() or Admin::set_limit()");
-    polls_.try_emplace(table.name(), std::make_shared<control::TablePoll>(*database_));
-    declarations_.declare(table, declaration);
+        throw Error(ErrorCode::closed, fmt::format("the broker has started or stopped: {}", hint));
+    polls_.try_emplace(table, std::make_shared<notify::TablePoll>(*database_));
+    change();
+}
+
+PushHooks BrokerCore::push_hooks(const TableSpec& table) const {
+    PushHooks hooks;
+    for (const auto& feature : features_) feature->hook_into_pushes(hooks, table);
+    return hooks;
 }
 
 // Runs the startup checks of a subscription, throws their errors and reports their warnings.
 std::unique_ptr<consume::Consumer> BrokerCore::open(
-    consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
+    consume::SubscriptionConfig& config, preflight::RegistrationCheck& registrations,
     consume::SharedPools& pools) try {
     config.policies = {config.table, *config.options, config.handler, options_.middleware};
-    config.death_hooks = component_->death_hooks_of(config);
-    if (!config.death_hooks.empty()) declarations_.declare(config.table, config.death_hooks);
-    config.attach = component_->attach_to(config);
-    config.effects = component_->effects_for(config.table);
-    config.recall_attempts = component_->recall_for(config);
+    for (const auto& feature : features_) feature->prepare(config);
     TableSpec claimed = config.table;
     claimed.set_attempt_limits(config.policies.attempt_limits());
     claimed.claim_kinds(config.policies.claimed_kinds());
@@ -235,13 +233,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
              config.table.declared_lease().value_or(options_.lease))});
     const auto catalog = opened.queue.schema->catalog();
     config.table.match_columns(catalog);
-    auto& recorder = recorders_[config.table.name()];
-    if (!recorder)
-        recorder = std::make_shared<history::Recorder>(
-            *database_, query::estimated_clock(*database_), config.table, catalog);
-    recorder->confirm_time();
-    config.recorder = recorder;
-    component_->record_in(config.table, recorder);
+    for (const auto& feature : features_) feature->extend(config, catalog);
     TableSpec declared = config.table;
     declared.set_lease(opened.queue.lease);
     const auto findings = registrations.check(declared);
@@ -251,8 +243,8 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     auto consumer = std::make_unique<consume::Consumer>(
         config, std::move(opened.queue),
         consume::BrokerContext{
-            *options_.observer, *monitor_, *settler_, holder_locks_, runtime_, threads_,
-            idle_workers_, [this] { stop_if_drained(); },
+            *options_.observer, *monitor_, *settler_, runtime_, threads_, idle_workers_,
+            [this] { stop_if_drained(); },
             [this](std::string_view table, std::string_view queue) { wake(table, queue); },
             [this](consume::Consumer& full) {
                 if (started_) router_->notified().withdraw(full);
@@ -287,16 +279,12 @@ broker::Consumers BrokerCore::open_all(consume::SharedPools& pools) {
             pool->expect_renewals();
     }
     broker::Consumers opened;
-    control::RegistrationCheck registrations(*database_);
+    preflight::RegistrationCheck registrations(*database_);
     for (auto& config : subscriptions_) {
-        config.table = control::with_registered_key(*database_, config.table);
+        config.table = preflight::with_registered_key(*database_, config.table);
         opened.push_back(open(config, registrations, pools));
-        declarations_.check_limits_of(*opened.back());
     }
-    for (const auto& [table, poll] : polls_) {
-        control::Schema schema(*database_, table);
-        if (options_.use_control_tables) static_cast<void>(control::compatible_version(schema));
-    }
+    for (const auto& feature : features_) feature->check(opened);
     return opened;
 }
 
@@ -304,14 +292,12 @@ void BrokerCore::check() {
     const std::lock_guard lock(mutex_);
     consume::SharedPools pools;
     static_cast<void>(open_all(pools));
-    declarations_.check(*database_, push_effects_of(*this));
 }
 
 void BrokerCore::start() {
     const std::lock_guard lock(mutex_);
     consume::SharedPools pools;
     auto opened = open_all(pools);
-    if (options_.use_control_tables) component_->withdraw_old_death_hooks();
     open_services(opened);
     freeze_options();
     consumers_ = std::move(opened);
@@ -337,12 +323,7 @@ void BrokerCore::start() {
         throw;
     }
     state_ = State::running;
-    for (auto& agent : agents_) agent.start();
-    for (auto& [table, declarer] : declarations_.declarers())
-        declarer.start(std::ranges::count(agents_, table, &broker::TableAgent::table_name) == 0);
-    for (auto& runner : declarations_.runners()) runner.service().start();
-    for (auto& upkeep : key_upkeep_) upkeep.service().start();
-    for (auto* service : component_->services()) service->start();
+    for (const auto& feature : features_) feature->start();
     if (retention_->has_work()) retention_->service().start();
     if (must_stop_) stop_in_background();
 }
@@ -390,53 +371,18 @@ bool BrokerCore::start_when_server_has_room() {
         }
 }
 
-bool BrokerCore::has_control_tables(std::string_view table) const {
-    const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
-    return agent != agents_.end() && agent->has_control_tables();
-}
-
-bool BrokerCore::lacks_control_tables(std::string_view table) const {
-    const auto agent = std::ranges::find(agents_, table, &broker::TableAgent::table_name);
-    return agent != agents_.end() && !agent->has_control_tables();
-}
-
 void BrokerCore::open_services(const broker::Consumers& consumers) try {
     retention_.emplace(runtime_, consumers, polls_);
-    key_upkeep_.clear();
-    std::map<std::string, std::vector<const consume::Consumer*>> with_keys;
     for (const auto& consumer : consumers) {
-        const auto& table = consumer->config().table;
-        if (table.has(Role::unique_key)) with_keys[table.name()].push_back(consumer.get());
-    }
-    for (const auto& [name, subscribers] : with_keys)
-        key_upkeep_.emplace_back(runtime_, poll_of(name), subscribers);
-    declarations_.open(
-        runtime_, *database_, push_effects_of(*this), *notifier_, options_, subscriptions_, polls_,
-        [this](std::string_view table) { return !lacks_control_tables(table); });
-    std::map<std::string_view, std::vector<consume::Consumer*>> by_table;
-    for (const auto& consumer : consumers) {
-        if (options_.use_control_tables)
-            by_table[consumer->config().table.name()].push_back(consumer.get());
         if (!consumer->config().policies.shortest_timeout()) continue;
         timeouts_.emplace_back(runtime_, [&supervisor = consumer->supervisor()](auto now) {
             return supervisor.check_timeouts(now);
         });
     }
-    for (auto& [name, subscribers] : by_table) try {
-            const auto declarer = declarations_.declarers().find(name);
-            auto identity = declarer != declarations_.declarers().end()
-                                ? declarer->second.identity()
-                                : broker::new_identity(runtime_.timeline());
-            agents_.emplace_back(
-                runtime_, poll_of(std::string(name)), std::move(identity), std::move(subscribers));
-        } catch (const Error& error) {
-            throw error.at(name, "");
-        }
+    for (const auto& feature : features_) feature->open(consumers);
 } catch (...) {
-    agents_.clear();
-    declarations_.withdraw();
+    for (const auto& feature : features_) feature->withdraw();
     timeouts_.clear();
-    key_upkeep_.clear();
     throw;
 }
 
@@ -444,23 +390,13 @@ void BrokerCore::open_services(const broker::Consumers& consumers) try {
 // else that uses the database has stopped.
 void BrokerCore::stop_services() {
     const auto deadline = runtime::Deadline::after(std::chrono::seconds(1));
-    std::vector<std::future<void>> signed_off;
-    for (auto& agent : agents_) signed_off.push_back(agent.sign_off());
-    for (auto& [table, declarer] : declarations_.declarers())
-        signed_off.push_back(declarer.sign_off());
-    for (auto* service : component_->services()) service->request_stop();
+    for (const auto& feature : features_) feature->sign_off();
     bool ended = retention_->service().wait(deadline);
-    for (auto& upkeep : key_upkeep_) ended = ended && upkeep.service().wait(deadline);
-    for (const auto* service : component_->services()) ended = ended && service->wait(deadline);
-    for (const auto& one : signed_off) ended = ended && deadline.wait(one);
+    for (const auto& feature : features_) ended = ended && feature->wait(deadline);
     if (!ended) database_->set_shutdown_deadline(deadline.time());
     database_->close();
-    for (auto& agent : agents_) agent.stop();
-    for (auto& [table, declarer] : declarations_.declarers()) declarer.stop();
     retention_->service().stop();
-    for (auto& upkeep : key_upkeep_) upkeep.service().stop();
-    for (auto* service : component_->services()) service->stop();
-    for (auto& runner : declarations_.runners()) runner.service().stop();
+    for (const auto& feature : features_) feature->stop();
 }
 
 void BrokerCore::run() {
@@ -498,11 +434,8 @@ void BrokerCore::stop_and_wait() {
         if (!running) return close_inboxes();
     }
     stop_requested_.set();
-    for (auto& agent : agents_) agent.announce_shutdown();
-    for (auto& [table, declarer] : declarations_.declarers()) declarer.announce_shutdown();
+    for (const auto& feature : features_) feature->announce_shutdown();
     retention_->service().request_stop();
-    for (auto& upkeep : key_upkeep_) upkeep.service().request_stop();
-    for (auto& runner : declarations_.runners()) runner.service().request_stop();
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
     options_.observer->on({.type = Event::Type::stopping});
     const auto deadline = runtime::Deadline::after(std::min(options_.grace, max_grace));
@@ -519,7 +452,9 @@ void BrokerCore::stop_and_wait() {
         claims_pending |= !consumer->wait_for_claims(deadline + release_timeout);
     for (const auto& consumer : consumers_)
         consumer->wait_for_settlements(deadline + release_timeout);
-    for (const auto& consumer : consumers_) consumer->admission().flush(deadline + release_timeout);
+    for (const auto& consumer : consumers_) {
+        if (auto* gate = consumer->admission().gate()) gate->flush(deadline + release_timeout);
+    }
     if (claims_pending) database_->set_shutdown_deadline(runtime::Deadline::after({}).time());
     router_->stop();
     notifier_->finish();
@@ -545,14 +480,8 @@ bool BrokerCore::catch_up(runtime::Deadline deadline) {
     if (!runtime_.wait_until_idle(deadline)) return false;
     for (const auto& [table, poll] : polls_) poll->send_all_questions();
     if (!runtime_.wait_until_idle(deadline)) return false;
-    component_->catch_up();
+    for (const auto& feature : features_) feature->catch_up();
     return true;
-}
-
-std::vector<runtime::Time> BrokerCore::next_scheduled_runs() {
-    std::vector<runtime::Time> times;
-    for (const auto& runner : declarations_.runners()) times.push_back(runner.next_run());
-    return times;
 }
 
 Health broker::HealthSource::read() const {
@@ -599,15 +528,12 @@ Health BrokerCore::health() const {
             problems.push_back(
                 fmt::format("{} cannot deliver: {}", one.subscription, one.destination_error));
     }
-    for (const auto& agent : agents_) {
-        if (const auto error = agent.error(); !error.empty())
-            problems.push_back(fmt::format("cannot check for pauses: {}", error));
-    }
+    for (const auto& feature : features_) feature->add_problems(problems);
     health.ready = problems.empty();
     return health;
 }
 
-// The component may be about to revive dead jobs, which wakes their subscriptions.
+// A feature may be about to revive dead jobs, which wakes their subscriptions.
 void BrokerCore::stop_if_drained() noexcept {
     const auto all_drained = [this] {
         return std::ranges::all_of(consumers_, [](const auto& one) {
@@ -615,7 +541,8 @@ void BrokerCore::stop_if_drained() noexcept {
         });
     };
     if (!all_drained()) return;
-    static_cast<void>(claim::failure_of([this] { component_->catch_up(); }));
+    for (const auto& feature : features_)
+        static_cast<void>(claim::failure_of([&] { feature->catch_up(); }));
     if (all_drained()) stop_requested_.set();
 }
 

@@ -1,21 +1,20 @@
 // The implementation of rowq::Broker. Owns the database and starts and stops the subscriptions.
 #pragma once
 
-#include "core/engine/broker/broker_declarations.hpp"
-#include "features/unique/key_upkeep.hpp"
+#include "core/engine/broker/feature.hpp"
 #include "core/engine/broker/retention.hpp"
-#include "features/control/table_agent.hpp"
 #include "core/engine/broker/wake_router.hpp"
 #include "core/engine/claim/settle/group_commit_settler.hpp"
 #include "core/engine/consume/consumer.hpp"
-#include "features/control/registry.hpp"
 #include "core/engine/notify/notifier.hpp"
+#include "core/engine/preflight/registration_check.hpp"
 #include "core/foundation/runtime/service.hpp"
 #include "core/storage/db/database.hpp"
 #include "core/storage/db/fork.hpp"
 
 #include <rowq/broker.hpp>
 
+#include <algorithm>
 #include <atomic>
 #include <deque>
 #include <list>
@@ -32,29 +31,6 @@
 namespace rowq::detail {
 
 namespace broker {
-
-// A feature that is built on the core, which knows it only through this interface.
-class Component {
-public:
-    virtual ~Component() = default;
-    // Called in this order when a subscription is checked or started.
-    [[nodiscard]] virtual control::DeathHooks death_hooks_of(
-        const consume::SubscriptionConfig& config) = 0;
-    [[nodiscard]] virtual consume::Attach attach_to(const consume::SubscriptionConfig& config) = 0;
-    [[nodiscard]] virtual control::TransitionEffects effects_for(const TableSpec& table) = 0;
-    virtual void record_in(const TableSpec& table, std::shared_ptr<history::Recorder> recorder) = 0;
-    [[nodiscard]] virtual consume::RecallAttempts recall_for(
-        const consume::SubscriptionConfig& config) = 0;
-    // Withdraws the stored death hooks of the kinds that the subscriptions handle without one.
-    virtual void withdraw_old_death_hooks() = 0;
-    virtual void replay_after_steps(bool enabled) = 0; // see TestBroker; thread safe
-    // The broker starts these with its own, and stops them after the last settlement.
-    [[nodiscard]] virtual std::vector<runtime::Service*> services() = 0;
-    // Does the services' work on the calling thread.
-    virtual void catch_up() = 0;
-    // When the services have work again, as far as the last catch_up() has seen.
-    [[nodiscard]] virtual std::vector<Timestamp> due_times() const = 0;
-};
 
 // Lets a reader of the broker's health outlive it. Thread safe.
 class HealthSource {
@@ -80,7 +56,6 @@ public:
     BrokerCore& operator=(const BrokerCore&) = delete;
 
     void add(consume::SubscriptionConfig config);
-    void declare(const TableSpec& table, const broker::Declaration& declaration);
     [[nodiscard]] std::shared_ptr<consume::WorkerLimit> worker_limit_of(
         const SubscriptionOptions& options);
     void check();
@@ -99,8 +74,6 @@ public:
     [[nodiscard]] Health::State state() const noexcept { return state_; }
     // Has the services do the work that the database holds for them now. Returns false at the deadline.
     [[nodiscard]] bool catch_up(runtime::Deadline deadline);
-    [[nodiscard]] std::vector<runtime::Time> next_scheduled_runs(); // of each table; may be `never`
-    [[nodiscard]] broker::Component& component() const noexcept { return *component_; }
 
     [[nodiscard]] const db::OwningProcess& process() const noexcept { return process_; }
 
@@ -112,16 +85,27 @@ public:
         return stop_requested_;
     }
 
-    // For the component. set_component() must be the first call.
-    void set_component(std::unique_ptr<broker::Component> component) {
-        component_ = std::move(component);
+    // For install_features(), which the constructor calls. The feature's constructor gets this broker first.
+    template <class F, class... Arguments>
+    F& install(Arguments&&... arguments) {
+        features_.push_back(std::make_unique<F>(*this, std::forward<Arguments>(arguments)...));
+        return static_cast<F&>(*features_.back());
     }
+    template <class F>
+    [[nodiscard]] F& feature() const {
+        const auto is_it = [](const auto& one) { return dynamic_cast<F*>(one.get()) != nullptr; };
+        return static_cast<F&>(**std::ranges::find_if(features_, is_it)); // it must be installed
+    }
+
+    // For the features.
+    // Calls `change` under the broker's mutex, and gives the table a poll. Throws `closed` with the hint if the
+    // broker has started.
+    void before_start(
+        const std::string& table, std::string_view hint, const std::function<void()>& change);
+    [[nodiscard]] const BrokerConfig& options() const noexcept { return options_; }
     [[nodiscard]] const runtime::Runtime& shared_runtime() const noexcept { return runtime_; }
-    // For a table with a subscription or a declaration.
-    [[nodiscard]] const auto& poll_of(const std::string& table) const { return polls_.at(table); }
-    [[nodiscard]] bool has_control_tables(std::string_view table) const; // after start()
-    // Both are false if the broker does not look for them; see BrokerOptions::use_control_tables().
-    [[nodiscard]] bool lacks_control_tables(std::string_view table) const;
+    // Of the tables with a subscription, and of those named in before_start().
+    [[nodiscard]] const notify::TablePolls& polls() const noexcept { return polls_; }
     void add_held_connections(std::size_t count);
 
     // Resources that publishers share with the broker.
@@ -132,6 +116,7 @@ public:
     [[nodiscard]] const std::shared_ptr<notify::Notifier>& notifier() const noexcept {
         return notifier_;
     }
+    [[nodiscard]] PushHooks push_hooks(const TableSpec& table) const;
     [[nodiscard]] const auto& observer() const noexcept { return options_.observer; }
     [[nodiscard]] const auto& middleware() const noexcept { return options_.middleware; }
 
@@ -139,7 +124,7 @@ private:
     using State = Health::State;
 
     [[nodiscard]] std::unique_ptr<consume::Consumer> open(
-        consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
+        consume::SubscriptionConfig& config, preflight::RegistrationCheck& registrations,
         consume::SharedPools& pools);
     [[nodiscard]] broker::Consumers open_all(consume::SharedPools& pools);
     void open_services(const broker::Consumers& consumers);
@@ -162,11 +147,9 @@ private:
         std::make_shared<broker::HealthSource>(*this);
     std::unique_ptr<claim::DisconnectMonitor> monitor_;
     std::unique_ptr<claim::Settler> settler_;
-    admission::HolderLocks holder_locks_;
     ThreadPool threads_{"rowq-worker"};
     std::atomic<std::size_t> idle_workers_ = 0;
     std::map<std::string, std::shared_ptr<claim::TableLockGate>> gates_;
-    std::map<std::string, std::shared_ptr<history::Recorder>> recorders_; // by table
     std::atomic<std::size_t> connections_ = 0; // that running jobs can hold
     std::atomic<runtime::Time> next_full_server_warning_{};
     std::mutex stop_mutex_; // makes a concurrent stop() wait until shutdown is complete
@@ -177,13 +160,10 @@ private:
     broker::Consumers consumers_;                                    // never changed once started
     std::set<std::pair<std::string_view, std::string_view>> queues_; // table and queue names
     std::optional<broker::WakeRouter> router_;                       // set before started_
-    std::list<broker::TableAgent> agents_;                           // set before started_
-    control::TablePolls polls_;
-    broker::BrokerDeclarations declarations_;
+    notify::TablePolls polls_;
     std::list<runtime::Service> timeouts_;
-    std::list<broker::KeyUpkeep> key_upkeep_;
     std::optional<broker::Retention> retention_;
-    std::unique_ptr<broker::Component> component_;
+    std::vector<std::unique_ptr<broker::Feature>> features_; // never changed after the constructor
     runtime::Service stopper_; // performs a stop() that a callback asked for
     runtime::Service pool_upkeep_;
 };

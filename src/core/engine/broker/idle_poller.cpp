@@ -38,12 +38,12 @@ constexpr unsigned polls_per_probe = 3;
 
 // A poll that is not early needs no round trip: it goes with the table's last poll before it is due.
 bool is_early(const consume::PollPacer::Poll& poll) noexcept {
-    return poll.wait < control::TablePoll::interval;
+    return poll.wait < notify::TablePoll::interval;
 }
 
 // Keeps stale planner statistics from slowing down the tables that have a backlog.
 runtime::Time refresh_statistics(
-    db::Database& database, const Consumers& consumers, const control::TablePolls& tables) {
+    db::Database& database, const Consumers& consumers, const notify::TablePolls& tables) {
     std::set<std::string_view> seen;
     for (const auto& consumer : consumers) try {
             const auto& queue = consumer->queue();
@@ -84,11 +84,11 @@ IdlePoller::IdlePoller(
           runtime, [this](Time) { return refresh_statistics(database_, consumers_, tables_); }),
       polling_(runtime, [this](Time now) { return step(now); }) {}
 
-void IdlePoller::start(control::TablePolls tables, std::unique_ptr<db::CommitWatcher> changes) {
+void IdlePoller::start(notify::TablePolls tables, std::unique_ptr<db::CommitWatcher> changes) {
     tables_ = std::move(tables);
     changes_ = std::move(changes);
     next_tick_ = polling_.next_tick(tick);
-    next_table_poll_ = polling_.next_tick(control::TablePoll::interval);
+    next_table_poll_ = polling_.next_tick(notify::TablePoll::interval);
     if (changes_)
         commit_watcher_ = platform::start_thread(
             "rowq-commits", std::bind_front(&IdlePoller::watch_commits, this));
@@ -135,7 +135,7 @@ IdlePoller::Time IdlePoller::step(Time now) {
         report_recovery(database_, observer_);
     }
     if (now >= next_table_poll_) {
-        next_table_poll_ = polling_.next_tick(control::TablePoll::interval);
+        next_table_poll_ = polling_.next_tick(notify::TablePoll::interval);
         ++polls_since_probe_;
         poll(Occasion::table_poll);
         if (was_read_only()) {
@@ -190,7 +190,7 @@ std::vector<IdlePoller::Requests> IdlePoller::due_requests(Occasion occasion) co
         if (!poll) continue;
         const bool is_due = is_early(*poll) ? poll->due <= now
                                             : occasion == Occasion::table_poll &&
-                                                  poll->due <= now + control::TablePoll::interval;
+                                                  poll->due <= now + notify::TablePoll::interval;
         if (poll->needs_claim) {
             if (is_due) consumer->wakeups().poll_by_claim();
             continue;
@@ -227,7 +227,7 @@ void IdlePoller::poll(Occasion occasion) {
 
 // Leaves out the statements that are likely to block or fail.
 void IdlePoller::poll_together(
-    std::string_view name, control::TablePoll& table, std::vector<Requests>& due) try {
+    std::string_view name, notify::TablePoll& table, std::vector<Requests>& due) try {
     const auto joined = std::partition(due.begin(), due.end(), [&](const Requests& requests) {
         const auto& queue = requests.front().consumer->queue();
         return queue.table.name() != name || queue.gate->locked() || failing_tables_.contains(name);

@@ -1,7 +1,7 @@
 // Polls for the subscriptions of a broker, and for the services of their tables.
 #pragma once
 
-#include "core/engine/consume/consumer.hpp"
+#include "core/engine/broker/feature.hpp"
 #include "core/engine/notify/table_poll.hpp"
 #include "core/foundation/platform/pollable_flag.hpp"
 #include "core/foundation/runtime/service.hpp"
@@ -12,8 +12,6 @@
 #include <vector>
 
 namespace rowq::detail::broker {
-
-using Consumers = std::vector<std::unique_ptr<consume::Consumer>>;
 
 // Sends one round trip per table and second. It asks for the due jobs of all queues, so a thousand idle
 // subscriptions cost little more than one, and it carries the questions of the table's TablePoll. A
@@ -29,7 +27,7 @@ public:
 
     // `changes` signals writes by other processes, and may be null. Throws std::system_error if the system is out
     // of threads.
-    void start(control::TablePolls tables, std::unique_ptr<db::CommitWatcher> changes);
+    void start(notify::TablePolls tables, std::unique_ptr<db::CommitWatcher> changes);
     void stop() noexcept;
     // Call after each claim, under any mutex, with the poll that its subscription wants next.
     void claim_returned(const std::optional<consume::PollPacer::Poll>& poll) noexcept;
@@ -51,8 +49,7 @@ private:
     [[nodiscard]] std::vector<Requests> due_requests(Occasion occasion) const;
     void poll(Occasion occasion);
     // Removes from `due` the requests that it has answered.
-    void poll_together(
-        std::string_view name, control::TablePoll& table, std::vector<Requests>& due);
+    void poll_together(std::string_view name, notify::TablePoll& table, std::vector<Requests>& due);
     void poll_alone(const Requests& requests);
     [[nodiscard]] static db::Call select_due(const Requests& requests);
     static void deliver(const Requests& requests, const db::Result& due_queues);
@@ -60,7 +57,7 @@ private:
     db::Database& database_;
     Observer& observer_;
     const Consumers& consumers_;
-    control::TablePolls tables_;
+    notify::TablePolls tables_;
     std::set<std::string_view> failing_tables_; // their last poll for due jobs has failed
     std::unique_ptr<db::CommitWatcher> changes_;
     platform::PollableFlag stopped_;

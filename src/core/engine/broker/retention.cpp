@@ -53,8 +53,8 @@ public:
     [[nodiscard]] const consume::Reporter& reporter() const noexcept {
         return consumer_.reporter();
     }
-    runtime::Time due;                              // of its next step
-    std::shared_ptr<const control::TablePoll> poll; // of its table
+    runtime::Time due;                             // of its next step
+    std::shared_ptr<const notify::TablePoll> poll; // of its table
 
 private:
     void check() const;
@@ -125,7 +125,7 @@ Retention::Pruner::Progress Retention::Pruner::step() {
     try {
         // The statements test the rows again, so a job that was redriven meanwhile stays.
         const auto jobs = view();
-        const control::BatchTransition pruning{
+        const transition::BatchTransition pruning{
             queue_.database,
             jobs,
             lifecycle::Event::prune,
@@ -147,7 +147,7 @@ Retention::Pruner::Progress Retention::Pruner::step() {
 }
 
 Retention::Retention(
-    const runtime::Runtime& runtime, const Consumers& consumers, const control::TablePolls& polls)
+    const runtime::Runtime& runtime, const Consumers& consumers, const notify::TablePolls& polls)
     : service_(runtime, [this](runtime::Time now) { return step(now); }) {
     const auto first = after_jittered(service_.timeline(), std::chrono::seconds(1));
     for (const auto& consumer : consumers) {
@@ -167,7 +167,7 @@ Retention::~Retention() = default;
 runtime::Time Retention::step(runtime::Time now) {
     for (const auto& one : pruners_) {
         if (!one->poll->maintains())
-            one->due = std::max(one->due, service_.next_tick(control::TablePoll::interval));
+            one->due = std::max(one->due, service_.next_tick(notify::TablePoll::interval));
     }
     auto& pruner = **std::ranges::min_element(pruners_, {}, &Pruner::due);
     if (now < pruner.due) return pruner.due;

@@ -17,7 +17,7 @@ public:
     // must outlive this object.
     Retention(
         const runtime::Runtime& runtime, const Consumers& consumers,
-        const control::TablePolls& polls);
+        const notify::TablePolls& polls);
     ~Retention();
     Retention(const Retention&) = delete;
     Retention& operator=(const Retention&) = delete;

@@ -85,7 +85,7 @@ void WakeRouter::fall_back_to_polling(std::string_view warning) const {
     for (const auto& consumer : consumers_) consumer->wakeups().poll_at_pace();
 }
 
-void WakeRouter::start_polling(const control::TablePolls& tables) {
+void WakeRouter::start_polling(const notify::TablePolls& tables) {
     poller_.start(tables, std::move(changes_));
 }
 

@@ -23,7 +23,7 @@ public:
     // Call in this order. Listen before the first claim, so that a job inserted in between is not
     // missed. stop() must follow listen(), even if that throws.
     void listen();
-    void start_polling(const control::TablePolls& tables);
+    void start_polling(const notify::TablePolls& tables);
     void stop();
 
     // An empty `queue` means all queues of the table. Thread safe.

@@ -360,7 +360,7 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
         append_calls(scan, first_limit(), next);
         db::RunResult settled;
         LockWaitWarning warning(callbacks_, id, event_name(kind));
-        history::Writes record(finished.settlement.record);
+        RecordWrites record(finished.settlement.record);
         std::tie(settled, claimed) = session->run_both(
             {settling,
              {.begin = true, .commit = true, .lock_wait = &warning, .optional = record.optional()}},
@@ -430,7 +430,7 @@ void AdvisoryClaims::settle_and_unlock(
         settled = settle_on(*session, held, settling, settlement, lock_wait);
         freed = session->try_run({unlocking, {}});
     } else {
-        history::Writes record(settlement.record);
+        RecordWrites record(settlement.record);
         std::tie(settled, freed) = session->run_both(
             {settling,
              {.begin = true,

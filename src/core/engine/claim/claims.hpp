@@ -7,8 +7,8 @@
 #include "core/engine/claim/fifo/round_robin_cursor.hpp"
 #include "core/engine/claim/queue.hpp"
 #include "core/engine/claim/settle/effects.hpp"
+#include "core/engine/claim/settle/records.hpp"
 #include "core/engine/claim/skipped_rows.hpp"
-#include "features/history/recorder.hpp"
 #include "core/foundation/runtime/service.hpp"
 #include "core/storage/db/handler_transaction.hpp"
 
@@ -110,7 +110,7 @@ struct Settlement {
     std::shared_ptr<const sql::Statement> change = {};
     Effects effects = {};  // only for a settlement that ends or suspends the job
     bool may_wait = false; // up to max_outcome_wait, for others that can share its commit
-    std::shared_ptr<history::Record> record = {}; // commits with it, if the history can be written
+    std::shared_ptr<Record> record = {}; // commits with it, if it can be written
 };
 
 // Receives the result of a settlement exactly once, on any thread. `failure` is null on success.

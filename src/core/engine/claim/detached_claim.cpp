@@ -138,7 +138,7 @@ void DetachedClaims::commit_writes(std::span<FinishedJob> batch) {
     EffectCalls merged;
     for (const auto& job : acked) merged.add(job.settlement.effects);
     const auto effects = std::move(merged).finish();
-    history::Writes records;
+    RecordWrites records;
     for (const auto& job : acked) records.add(job.settlement.record);
     const auto ran = db::capture_error([&] {
         const ClaimedJob& first = *acked.front().held;

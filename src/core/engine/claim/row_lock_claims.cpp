@@ -194,7 +194,7 @@ std::optional<ClaimResult> RowLockClaims::settle_and_claim(
         const auto claiming = claim_calls(scan);
         db::RunResult settled;
         LockWaitWarning warning(callbacks_, id, event_name(kind));
-        history::Writes record(finished.settlement.record);
+        RecordWrites record(finished.settlement.record);
         std::tie(settled, claimed) = session->run_both(
             {settling, {.commit = true, .lock_wait = &warning, .optional = record.optional()}},
             {claiming, {.begin = true, .limits = queue_.limits()}});
@@ -225,7 +225,7 @@ void RowLockClaims::settle_now(FinishedJob& finished) {
     if (calls.empty() && settlement.effects.empty()) return session->rollback();
     const bool commits_writes = held.wrote() && settlement.kind == Outcome::Type::ack;
     LockWaitWarning warning(callbacks_, held.content.id, event_name(settlement.kind));
-    history::Writes record(settlement.record);
+    RecordWrites record(settlement.record);
     auto settled =
         commits_writes || !settlement.effects.empty()
             ? commit_if_settled(
@@ -419,7 +419,7 @@ std::optional<Error> RowLockBatches::commit(std::span<const FinishedJob> batch, 
             settle_with_writes(*session, batch, errors, warning);
         else
             settle_rows(*session, batch, errors, warning);
-        history::Writes records;
+        RecordWrites records;
         for (std::size_t i = 0; i < batch.size(); ++i) {
             if (!errors[i]) records.add(batch[i].settlement.record);
         }

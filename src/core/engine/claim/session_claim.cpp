@@ -141,7 +141,7 @@ db::RunResult commit_if_settled(
         session.rollback();
         return settled;
     }
-    history::Writes record(settlement.record);
+    RecordWrites record(settlement.record);
     auto committed = session.try_run(
         {effect_calls(settlement.effects),
          {.commit = true, .lock_wait = lock_wait, .optional = record.optional()}});

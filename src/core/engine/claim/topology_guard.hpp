@@ -39,7 +39,7 @@ private:
     const std::string dead_letter_table_;
     const preflight::Features features_;
     const bool is_in_citus_; // the claims were planned for that
-    std::mutex mutex_; // lets one worker check for all
+    std::mutex mutex_;       // lets one worker check for all
     // The state at the last check that passed.
     std::atomic<db::ClusterKind> accepted_cluster_;
     std::atomic<std::uint64_t> accepted_losses_;

@@ -1,7 +1,6 @@
 #include "core/engine/consume/claimer.hpp"
 
 #include "core/engine/claim/session_claim.hpp"
-#include "features/history/run_records.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 
 namespace rowq::detail::consume {
@@ -55,7 +54,7 @@ Claimer::Reply Claimer::send(Scheduler::Claim& claim, claim::FinishedJob* settle
     if (config_.options->readiness_check) check_readiness();
     const Time sent = queue_.timeline.now();
     const Timestamp began = queue_.clock.now();
-    const admission::Admission::Request request{
+    const admission::Request request{
         claim.limit,
         shutdown_,
         {.excluded_jobs = std::move(claim.exclusions), .skips_suspects = claim.skips_suspects},
@@ -86,7 +85,7 @@ std::shared_ptr<Job> Claimer::make_job(std::unique_ptr<claim::ClaimedJob> held) 
         std::move(held), config_.table, max_attempts, completer_handle_, queue_.timeline);
 }
 
-Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed, Timestamp began) {
+Scheduler::ClaimResult Claimer::make_jobs(admission::Admitted& claimed, Timestamp began) {
     Scheduler::ClaimResult result{
         .full = claimed.full,
         .blocked = claimed.blocked,
@@ -98,10 +97,9 @@ Scheduler::ClaimResult Claimer::make_jobs(admission::Admission::Result& claimed,
             result.longest_wait = std::max(result.longest_wait.value_or(0us), began - *due_at);
         auto job = make_job(std::move(held));
         if (config_.attach) job->attach(config_.attach(job->content, false));
-        job->record = config_.recorder->begin(config_.table, job->content);
         result.jobs.push_back(std::move(job));
     }
-    record_crashes(queue_, result.jobs);
+    if (config_.begin_records) config_.begin_records(queue_, result.jobs);
     // A receiver cannot wait for these readings. If one fails, the receiver gives the job back.
     for (std::size_t i = 0; config_.options->inbox && i < result.jobs.size(); ++i) {
         Job& job = as_job(result.jobs[i]);

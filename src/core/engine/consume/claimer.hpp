@@ -39,8 +39,7 @@ public:
 private:
     void check_readiness();
     [[nodiscard]] std::shared_ptr<Job> make_job(std::unique_ptr<claim::ClaimedJob> held) const;
-    [[nodiscard]] Scheduler::ClaimResult make_jobs(
-        admission::Admission::Result& claimed, Timestamp began);
+    [[nodiscard]] Scheduler::ClaimResult make_jobs(admission::Admitted& claimed, Timestamp began);
 
     const SubscriptionConfig& config_;
     const claim::Queue& queue_;

@@ -1,7 +1,6 @@
 #include "core/engine/consume/completer.hpp"
 
 #include "core/engine/claim/session_claim.hpp"
-#include "features/history/run_records.hpp"
 
 #include <algorithm>
 #include <future>
@@ -160,7 +159,7 @@ void Completer::end(Unsent unsent, bool flush_now) noexcept {
         finished.settlement.may_wait = unsent.may_wait;
         return send(std::move(finished), flush_now);
     }
-    if (job.record) static_cast<void>(finish_record(job));
+    if (job.record) static_cast<void>(job.record->finish(job));
     const auto failure = claim::failure_of([&] { claims_.release(*unsent.held, false); });
     unsent.held.reset();
     on_settled(job, failure);
@@ -255,7 +254,7 @@ claim::FinishedJob Completer::prepare(
         settlement.effects = termination->effects;
     }
     if (auto* attachment = job.attachment()) attachment->add_effects(decision, settlement.effects);
-    if (job.record) settlement.record = finish_record(job);
+    if (job.record && job.record->finish(job)) settlement.record = job.record;
     return {std::move(held), std::move(settlement), job.shared_from_this()};
 }
 
@@ -298,7 +297,7 @@ void Completer::on_settled(Job& job, const std::exception_ptr& failure) noexcept
             job.decision().outcome || job.decision().termination ? "settlement" : "release",
             job.id());
     const auto feedback = error ? report_failure(job, *error) : report_success(job);
-    if (job.record) complete_record(job, error ? &*error : nullptr);
+    if (job.record) job.record->settled(job, error ? &*error : nullptr);
     delivery_history_.record(job, error ? &*error : nullptr);
     if (!error && job.decision().reason == Decision::Reason::no_dead_letter)
         error = policy_.check(job, dead_letter());

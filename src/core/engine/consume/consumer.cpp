@@ -24,9 +24,7 @@ Consumer::Consumer(
                          .warning = [this](std::string_view text) { reporter_.warn(text); }}),
       claims_(claim::make_claims(
           {queue_, context_.monitor, context_.settler, context_.runtime, claim_callbacks()})),
-      admission_(
-          queue_, *claims_, context_.runtime, context_.holder_locks,
-          {config.options->poll_interval, claim_callbacks().error}),
+      admission_(queue_, *claims_, claim_callbacks().error, config.make_gate),
       delivery_history_(queue_, queue_.table.attempt_limits().any(), reporter_),
       policy_(queue_, config, delivery_history_, supervisor_, reporter_, shutdown_.get_token()),
       completer_(
@@ -263,8 +261,9 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     Lock lock(mutex_);
     const Time now = queue_.timeline.now();
     // A job that was revoked at shutdown is lost, and its worker may yet call the handler.
-    admission_.finish(
-        job.content, job.signal(), !decision.outcome && !job.ran() && !job.lost(), now);
+    if (auto* gate = admission_.gate())
+        gate->finish(
+            job.content, job.signal(), !decision.outcome && !job.ran() && !job.lost(), now);
     scheduler_.job_done(job, feedback, now);
     // Do not wake up to reclaim a released job that one of our handlers is still running.
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
@@ -302,7 +301,7 @@ void Consumer::limit_workers(std::size_t usable) {
     if (has_started_) dispatch(queue_.timeline.now());
 }
 
-void Consumer::set_paused(bool paused, const admission::Admission::Names& groups) {
+void Consumer::set_paused(bool paused, const admission::Names& groups) {
     Lock lock(mutex_);
     const bool was_paused = admission_.paused();
     if (!admission_.set_pauses(paused, groups)) return;
@@ -319,13 +318,12 @@ void Consumer::set_paused(bool paused, const admission::Admission::Names& groups
         reporter_.report({.type = Event::Type::resumed, .text = "resumed"});
 }
 
-bool Consumer::set_limits(
-    const admission::Limits& limits, const std::shared_ptr<const sql::LimitSql>& sql) {
+bool Consumer::change_gate(const std::function<bool()>& change) {
     Lock lock(mutex_);
-    if (!admission_.set_limits(limits, sql)) return false;
+    if (!change()) return false;
     scheduler_.set_restrictions(admission_.restrictions(queue_.timeline.now()));
     for (const auto& job : scheduler_.jobs().started())
-        admission_.adopt(as_job(job).content, as_job(job).signal());
+        admission_.gate()->adopt(as_job(job).content, as_job(job).signal());
     if (has_claimed_) dispatch(queue_.timeline.now()); // or the broker may not have started yet
     unlock_and_release(lock);
     return true;

@@ -37,7 +37,6 @@ struct BrokerContext {
     Observer& observer;
     claim::DisconnectMonitor& monitor;
     claim::Settler& settler;
-    admission::HolderLocks& holder_locks;
     const runtime::Runtime& runtime;
     ThreadPool& threads;
     std::atomic<std::size_t>& idle_workers;
@@ -74,11 +73,11 @@ public:
 
     // Reports a change to the observer. Pausing releases the jobs that have not started.
     // `groups` are the paused FIFO groups of a subscription to all of them.
-    void set_paused(bool paused, const admission::Admission::Names& groups = {});
+    void set_paused(bool paused, const admission::Names& groups = {});
     void set_suspended(bool suspended); // the program's own pause, which is not reported
-    // Returns whether the limits have changed. That releases the jobs that have not started.
-    bool set_limits(
-        const admission::Limits& limits, const std::shared_ptr<const sql::LimitSql>& sql);
+    // Calls `change`, which returns whether it has changed the gate's rules, and returns that. A change
+    // releases the jobs that have not started.
+    bool change_gate(const std::function<bool()>& change);
 
     struct Status {
         SubscriptionHealth health;

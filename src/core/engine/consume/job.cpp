@@ -126,12 +126,12 @@ std::shared_ptr<Attachment> Job::require_attachment() {
 void Job::log(std::string_view text) {
     if (!record || !process_.is_current()) return;
     const std::lock_guard lock(mutex_);
-    if (held_) record->log.add(text);
+    if (held_) record->log(text);
 }
 
-std::optional<history::Record> Job::copy_record() const {
+std::unique_ptr<DeliveryRecord> Job::copy_record() const {
     const std::lock_guard lock(mutex_);
-    return held_ ? std::optional(*record) : std::nullopt;
+    return held_ ? record->copy() : nullptr;
 }
 
 void Job::set_progress(double fraction, std::string_view message) {

@@ -95,6 +95,23 @@ using Attach = std::function<std::shared_ptr<Attachment>(Content& job, bool is_a
 class Job;
 using RecallAttempts = std::function<void(Job& job, int attempt)>;
 
+// The record of one delivery; see claim/settle/records.hpp.
+class DeliveryRecord : public claim::Record {
+public:
+    using Record::Record;
+
+    virtual void log(std::string_view text) = 0;
+    [[nodiscard]] virtual std::size_t log_limit() const noexcept = 0;
+    [[nodiscard]] virtual std::unique_ptr<DeliveryRecord> copy() const = 0;
+
+    // Completes the record from the job's decision. Returns whether it must commit with the settlement.
+    [[nodiscard]] virtual bool finish(const Job& job) noexcept = 0;
+    // Called after finish(), when the settlement has ended. `failure` is null on success.
+    virtual void settled(const Job& job, const Error* failure) noexcept = 0;
+    // Called on a copy, for a failed attempt of a step after which the run goes on.
+    virtual void write_as_failed_step(const Job& job, std::string error) = 0;
+};
+
 // Implements rowq::Delivery. The application may keep a delivery after the broker is gone, so the
 // Completer is reached through a weak pointer. Thread safe, except where noted.
 class Job final : public DeliveryState,
@@ -187,13 +204,13 @@ public:
     [[nodiscard]] Attachment* attachment() const noexcept { return attached_; }
     [[nodiscard]] std::shared_ptr<Attachment> require_attachment(); // throws `closed`
 
-    // Set before the job is shared, unless the history is off. Whoever has taken the claim may change the record.
-    std::shared_ptr<history::Record> record;
-    [[nodiscard]] std::optional<history::Record> copy_record()
-        const; // empty once the claim is taken
+    // Null, or set before the job is shared. Whoever has taken the claim may change the record.
+    std::shared_ptr<DeliveryRecord> record;
+    [[nodiscard]] std::unique_ptr<DeliveryRecord> copy_record()
+        const; // null once the claim is taken
     void log(std::string_view text) override;
     [[nodiscard]] std::size_t log_limit() const noexcept override {
-        return record ? record->log.max_bytes() : 0;
+        return record ? record->log_limit() : 0;
     }
 
     void set_progress(double fraction, std::string_view message) override;

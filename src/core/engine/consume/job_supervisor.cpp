@@ -1,8 +1,8 @@
 #include "core/engine/consume/job_supervisor.hpp"
 
 #include "core/engine/claim/schema_tracker.hpp"
-#include "features/control/job_canceller.hpp"
 #include "core/storage/query/bind.hpp"
+#include "core/storage/sql/claims/settlement.hpp"
 
 #include <fmt/format.h>
 
@@ -10,29 +10,9 @@
 
 namespace rowq::detail::consume {
 
-namespace {
-
-// If the row shows an earlier delivery, its holder may have let go or crashed without having seen
-// a request, so only a reading after the claim will do. The jobs of one claim share it.
-Job::Time oldest_valid_reading(const Job& job, Job::Time now) {
-    const bool was_held = job.attempt() > 1 || job.content.lease_expired;
-    const auto recently = now - control::max_request_age;
-    return was_held ? std::max(job.claimed_at(), recently) : recently;
-}
-
-} // namespace
-
-bool JobSupervisor::is_named(const Job& job) const {
-    return requests_ && !requests_->naming(job.id()).empty();
-}
-
 bool JobSupervisor::is_named_now(const Job& job) const {
-    if (requests_) requests_->refresh(oldest_valid_reading(job, queue_.timeline.now()));
+    if (cancels_) cancels_->refresh_for(job);
     return is_named(job);
-}
-
-bool JobSupervisor::must_read(const Job& job) const {
-    return watches() && requests_->read_at() < oldest_valid_reading(job, queue_.timeline.now());
 }
 
 // The requests are stored before the jobs are listed, so a job that starts meanwhile sees them.
@@ -51,28 +31,10 @@ void JobSupervisor::report_cancelled(const Job& job) const {
     reporter_.report({.type = Event::Type::cancelled, .text = text}, &job);
 }
 
-// The claim keeps the row from being replaced between the look at it and the settlement. A request
-// to delete the job takes precedence, since it would also apply after the others.
 std::optional<Decision> JobSupervisor::cancellation(const Job& job, Time since) const {
-    using Effect = sql::CancelEffect;
-    requests_->refresh(since);
-    const auto tables = requests_->tables();
-    const auto now = queue_.clock.now();
-    std::optional<Effect> effect;
-    claim::Effects removals;
-    for (const auto& request : requests_->naming(job.id())) {
-        if (!tables || !sql::supports_effect(queue_.table, request.effect))
-            throw Error(ErrorCode::schema, "this subscription cannot complete the request");
-        const control::QueueCanceller canceller(
-            queue_, config_.table, request.effect, config_.effects, config_.recorder,
-            queue_.database.lock_limits(std::chrono::milliseconds(500)));
-        const auto found = canceller->look(job.id(), request.fingerprint, now).result;
-        if (found == CancelResult::not_found || found == CancelResult::finished) continue;
-        if (effect != Effect::remove) effect = request.effect;
-        removals.push_back(tables->request_removal(request.id));
-    }
-    if (!effect) return std::nullopt;
-    auto decision = termination(job, control::event_of(*effect), *effect, std::move(removals));
+    auto cancel = cancels_ ? cancels_->find(job, since) : std::nullopt;
+    if (!cancel) return std::nullopt;
+    auto decision = termination(job, cancel->event, cancel->effect, std::move(cancel->effects));
     decision.reason = Decision::Reason::cancelled;
     return decision;
 }

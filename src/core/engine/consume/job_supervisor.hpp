@@ -4,14 +4,37 @@
 #include "core/engine/consume/job.hpp"
 #include "core/engine/consume/reporter.hpp"
 #include "core/engine/consume/subscription_config.hpp"
-#include "features/control/cancel_requests.hpp"
 #include "core/foundation/runtime/timeline.hpp"
+#include "core/storage/sql/states/state_changes.hpp"
 
 #include <functional>
 #include <memory>
 #include <optional>
 
 namespace rowq::detail::consume {
+
+// Knows which jobs of one subscription an operator has asked to cancel. Thread safe.
+class Cancels {
+public:
+    // How to end a job that a request names.
+    struct Cancel {
+        lifecycle::Event event;
+        sql::CancelEffect effect;
+        claim::Effects effects; // remove the requests
+    };
+
+    virtual ~Cancels() = default;
+
+    [[nodiscard]] virtual bool can_read() const = 0; // false while requests cannot arrive
+    // Whether a known request has the job's id.
+    [[nodiscard]] virtual bool names(const Job& job) const = 0;
+    // Whether what is known is too old for this job to start.
+    [[nodiscard]] virtual bool is_stale_for(const Job& job) const = 0;
+    virtual void refresh_for(const Job& job) = 0; // reads if so; throws Error
+    // Returns nothing if no request that was stored before `since` is meant for the job. Throws Error
+    // if the database fails, or if the subscription's description lacks the columns for the request.
+    [[nodiscard]] virtual std::optional<Cancel> find(const Job& job, runtime::Time since) = 0;
+};
 
 // Thread safe. Calls the observer, so do not hold the consumer's lock.
 class JobSupervisor {
@@ -28,21 +51,18 @@ public:
           started_jobs_(std::move(started_jobs)) {}
 
     // Call before the first claim. Otherwise no job is ever cancelled.
-    void watch(std::shared_ptr<control::CancelRequests> requests) {
-        requests_ = std::move(requests);
-    }
-    [[nodiscard]] bool watches() const { return requests_ && requests_->tables(); }
-    // Whether a known request has the job's id.
-    [[nodiscard]] bool is_named(const Job& job) const;
+    void watch(std::unique_ptr<Cancels> cancels) { cancels_ = std::move(cancels); }
+    [[nodiscard]] bool watches() const { return cancels_ && cancels_->can_read(); }
+    [[nodiscard]] bool is_named(const Job& job) const { return cancels_ && cancels_->names(job); }
     // Like is_named(), for a job that is about to start. Reads the requests if what is known is too
     // old for that, and throws Error if that fails.
     [[nodiscard]] bool is_named_now(const Job& job) const;
-    [[nodiscard]] bool must_read(const Job& job) const; // whether is_named_now() would
+    [[nodiscard]] bool must_read(const Job& job) const { // whether is_named_now() would
+        return watches() && cancels_->is_stale_for(job);
+    }
     // Interrupts the started jobs that are named.
     void interrupt_cancelled() const;
-    // Returns the decision that cancels a job under its claim, or nothing if no request that was
-    // stored before `since` is meant for it. Throws Error if the database fails, or if the
-    // subscription's description lacks the columns for the request.
+    // Returns the decision that cancels a job under its claim; see Cancels::find().
     [[nodiscard]] std::optional<Decision> cancellation(const Job& job, Time since) const;
     void report_cancelled(const Job& job) const;
     // Returns the decision that ends a job which has not started by its deadline.
@@ -60,7 +80,7 @@ private:
     const claim::Queue& queue_;
     const Reporter& reporter_;
     std::function<JobList()> started_jobs_;
-    std::shared_ptr<control::CancelRequests> requests_;
+    std::unique_ptr<Cancels> cancels_;
 };
 
 } // namespace rowq::detail::consume

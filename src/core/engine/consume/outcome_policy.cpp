@@ -1,8 +1,9 @@
 #include "core/engine/consume/outcome_policy.hpp"
 
 #include "core/engine/consume/job_policy.hpp"
-#include "features/history/run_records.hpp"
+#include "core/engine/notify/table_poll.hpp"
 #include "core/foundation/base/backoff.hpp"
+#include "core/storage/db/errors.hpp"
 #include "core/storage/query/bind.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -177,7 +178,7 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
 
 Decision OutcomePolicy::after_attachment_error(const Job& job, const Error& error) {
     reporter_.report_error(queue_.located(error, job.id()), job.attempt());
-    delivery_history_.delay(job, std::chrono::seconds(control::is_outage(error) ? 1 : 10));
+    delivery_history_.delay(job, std::chrono::seconds(db::is_outage(error) ? 1 : 10));
     return {};
 }
 
@@ -216,10 +217,10 @@ Decision OutcomePolicy::review(Job& job, const Decision& decision, Job::Time sin
             return std::move(*cancelled);
         }
     } catch (const std::exception&) {
-        failed = true; // the TableAgent reports lasting failures
+        failed = true; // whoever reads the requests reports lasting failures
     }
     if (!supervisor_.is_named(job)) return decision;
-    delivery_history_.delay(job, control::sync_interval);
+    delivery_history_.delay(job, notify::TablePoll::interval);
     return failed && job.ran() ? Decision{retry()} : decision;
 }
 
@@ -286,7 +287,8 @@ void OutcomePolicy::report_failed_step(
         {.type = Event::Type::failed, .outcome = outcome, .text = log_text(failure)}, &job);
     if (ends_run || !job.record) return;
     const auto recorded = with_failure({retry()}, job, job.attempt(), recorded_text(failure));
-    record_failed_step(job, recorded.failure->message);
+    if (const auto record = job.copy_record())
+        record->write_as_failed_step(job, recorded.failure->message);
 }
 
 void OutcomePolicy::after_run(std::span<Execution> executions) {

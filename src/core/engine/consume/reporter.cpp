@@ -6,6 +6,18 @@
 
 namespace rowq::detail::consume {
 
+Counters& Counters::operator+=(const Counters& other) noexcept {
+    started += other.started;
+    succeeded += other.succeeded;
+    retried += other.retried;
+    dead += other.dead;
+    dropped += other.dropped;
+    waits += other.waits;
+    total_wait_ms += other.total_wait_ms;
+    max_wait_ms = std::max(max_wait_ms, other.max_wait_ms);
+    return *this;
+}
+
 void Reporter::report(Event event, const Job* job) const {
     event.table = queue_.table.name();
     event.subscription = queue_.subscription();
@@ -46,7 +58,7 @@ void Reporter::count(const Event& event) const {
     counters_.max_wait_ms = std::max(counters_.max_wait_ms, wait);
 }
 
-control::Counters Reporter::take_counters() const {
+Counters Reporter::take_counters() const {
     const std::lock_guard lock(mutex_);
     return std::exchange(counters_, {});
 }

@@ -3,7 +3,6 @@
 
 #include "core/engine/claim/queue.hpp"
 #include "core/engine/consume/job.hpp"
-#include "features/control/shared_state.hpp"
 
 #include <rowq/observer.hpp>
 
@@ -18,6 +17,21 @@ namespace rowq::detail::consume {
 [[nodiscard]] inline Timestamp as_wall_time(Job::Time time) {
     return Timestamp(std::chrono::floor<Timestamp::duration>(time.time_since_epoch()));
 }
+
+// What a subscription has done since it last reported; see rowq::Activity.
+struct Counters {
+    std::int64_t started = 0;
+    std::int64_t succeeded = 0;
+    std::int64_t retried = 0;
+    std::int64_t dead = 0;
+    std::int64_t waits = 0; // started jobs with a known wait time
+    std::int64_t total_wait_ms = 0;
+    std::int64_t max_wait_ms = 0;
+    std::int64_t dropped = 0;
+
+    bool operator==(const Counters&) const = default;
+    Counters& operator+=(const Counters& other) noexcept;
+};
 
 // Adds the table and subscription names to events and errors. Thread safe. Never call it with a
 // lock held, because the observer may call back into the broker.
@@ -37,8 +51,8 @@ public:
         const std::exception_ptr& exception, std::string_view operation,
         const std::optional<Id>& job = std::nullopt) const;
 
-    // Returns the events since the last call, for the per-minute counters in the control tables.
-    [[nodiscard]] control::Counters take_counters() const;
+    // Returns the events since the last call.
+    [[nodiscard]] Counters take_counters() const;
 
 private:
     void count(const Event& event) const;
@@ -49,7 +63,7 @@ private:
     const claim::Queue& queue_;
     mutable std::mutex mutex_; // guards what follows
     mutable RecentOutcomes outcomes_;
-    mutable control::Counters counters_;
+    mutable Counters counters_;
 };
 
 } // namespace rowq::detail::consume

@@ -1,10 +1,10 @@
 // A subscription as the application has declared it.
 #pragma once
 
+#include "core/engine/admission/gate.hpp"
 #include "core/engine/consume/job.hpp"
 #include "core/engine/consume/job_policy.hpp"
 #include "core/engine/consume/worker_limit.hpp"
-#include "features/workflow/stored_hooks.hpp"
 #include "core/engine/transition/transitions.hpp"
 #include "core/model/table/description.hpp"
 
@@ -21,15 +21,19 @@ struct SubscriptionConfig {
     std::string queue;
     bool row_mode = false;
     Handler handler;
-    std::shared_ptr<SubscriptionOptions> options;     // rowq::Subscription sets them until start()
-    control::DeathHooks death_hooks = {};             // set by start()
-    Attach attach = {};                               // set by start()
-    control::TransitionEffects effects = {};          // set by start()
-    RecallAttempts recall_attempts = {};              // set by start()
-    JobPolicies policies = {};                        // set by start()
-    std::optional<Id> only_job = {};                  // see Broker::run_job()
-    std::shared_ptr<history::Recorder> recorder = {}; // set by start()
+    std::shared_ptr<SubscriptionOptions> options; // rowq::Subscription sets them until start()
+    JobPolicies policies = {};                    // set by start()
+    std::optional<Id> only_job = {};              // see Broker::run_job()
     std::shared_ptr<WorkerLimit> worker_limit = std::make_shared<WorkerLimit>();
+
+    // What the features add to the subscription; see broker::Feature. Each may be empty.
+    admission::MakeGate make_gate = {};
+    Attach attach = {};
+    RecallAttempts recall_attempts = {};
+    transition::TransitionEffects effects = {};
+    std::shared_ptr<claim::RecordWriter> recorder = {};
+    // Sets Job::record in the jobs of a claim.
+    std::function<void(const claim::Queue&, const JobList&)> begin_records = {};
 
     // Call before a run. An earlier attempt may have crashed, and so have left no mark of its steps in
     // the job's row. Throws Error.

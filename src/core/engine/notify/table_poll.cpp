@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace rowq::detail::control {
+namespace rowq::detail::notify {
 
 bool TablePoll::has_questions() const {
     const std::lock_guard lock(mutex_);
@@ -97,4 +97,4 @@ void PolledRead::withdraw() {
     std::erase(poll_->posted_, std::exchange(posted_, nullptr));
 }
 
-} // namespace rowq::detail::control
+} // namespace rowq::detail::notify

@@ -18,7 +18,7 @@
 #include <optional>
 #include <vector>
 
-namespace rowq::detail::control {
+namespace rowq::detail::notify {
 
 // Collects the questions of one table in one broker. The IdlePoller sends them. Thread safe.
 class TablePoll {
@@ -96,4 +96,4 @@ private:
     Time asked_at_, answered_at_, deadline_;
 };
 
-} // namespace rowq::detail::control
+} // namespace rowq::detail::notify

@@ -3,7 +3,7 @@
 
 #include "core/engine/preflight/role_checks.hpp"
 #include "core/engine/preflight/rules.hpp"
-#include "operations/sql/create_table.hpp"
+#include "core/storage/sql/schema/column_types.hpp"
 
 #include <fmt/format.h>
 

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <array>
 
-namespace rowq::detail::control {
+namespace rowq::detail::preflight {
 
 namespace {
 
@@ -24,7 +24,7 @@ Registration registration_of(const TableSpec& table) {
     return settings;
 }
 
-// See ControlSql::own_lock_key().
+// `rowq init` registers the key "rowq:SCHEMA.TABLE:{id}".
 bool is_default_lock_key(std::string_view key) noexcept {
     constexpr std::size_t max_bytes = 512;
     return key == plain_lock_key ||
@@ -74,4 +74,4 @@ Error conflict_error(
     return Error(ErrorCode::invalid_config, text).at(table, "");
 }
 
-} // namespace rowq::detail::control
+} // namespace rowq::detail::preflight

@@ -5,7 +5,7 @@
 
 #include <rowq/control.hpp>
 
-namespace rowq::detail::control {
+namespace rowq::detail::preflight {
 
 [[nodiscard]] Registration registration_of(const TableSpec& table);
 
@@ -32,4 +32,4 @@ inline constexpr std::string_view plain_lock_key = "{id}";
 [[nodiscard]] Error conflict_error(
     std::string_view table, const Registration& registered, const Registration& wanted);
 
-} // namespace rowq::detail::control
+} // namespace rowq::detail::preflight

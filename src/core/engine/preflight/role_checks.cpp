@@ -3,8 +3,8 @@
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/query/bind.hpp"
 #include "core/storage/sql/claims/custom_sql.hpp"
+#include "core/storage/sql/schema/column_contents.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
-#include "operations/sql/table_survey.hpp"
 #include "core/storage/sql/text.hpp"
 
 #include <fmt/format.h>

@@ -3,9 +3,9 @@
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/query/bind.hpp"
 #include "core/storage/sql/postgres/citus.hpp"
-#include "features/unique/sql/unique_keys.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
 #include "core/storage/sql/schema/topology.hpp"
+#include "core/storage/sql/states/unique_slots.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

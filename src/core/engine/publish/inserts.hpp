@@ -1,7 +1,6 @@
 // Turns the jobs of one push into multi-row inserts, and reads their ids.
 #pragma once
 
-#include "core/engine/claim/settle/effects.hpp"
 #include "core/engine/publish/column_values.hpp"
 #include "core/storage/query/bind.hpp"
 #include "core/storage/sql/table_sql.hpp"
@@ -66,38 +65,5 @@ struct Inserts {
     const sql::Catalog* catalog = &t.catalog; // empty, except in unique pushes
     bool needs_ids = true;                    // if false, ids() omits those that it cannot learn
 };
-
-// What a feature outside the core writes in the transaction of one push.
-class PushEffects {
-public:
-    struct Job {
-        std::size_t index; // within the push
-        Id id;
-    };
-    // An existing job that a unique push keeps in place of its own.
-    struct Duplicate {
-        Id id;
-        bool row_keeps_result; // false also if only a deduplication window has named the job
-    };
-    using Read = std::function<db::Result(const std::string& statement)>; // to inspect the schema
-    // Called before each push, and may change its settings. Returns null if it has nothing to write.
-    using Source =
-        std::function<std::shared_ptr<PushEffects>(std::vector<Inserts::Settings>&, const Read&)>;
-
-    virtual ~PushEffects() = default;
-    // Called after these jobs were inserted, and again if the transaction is retried. May read and
-    // lock rows. An Error undoes the push.
-    [[nodiscard]] virtual claim::Effects effects_for(
-        db::Transaction& in, std::span<const Job> jobs) = 0;
-    // Throws Error if a unique push must not keep these existing jobs in place of its own.
-    virtual void check_duplicates(db::Transaction& in, std::span<const Duplicate> kept) = 0;
-    // Not called if the application commits the transaction itself.
-    virtual void committed() noexcept = 0;
-};
-
-// Returns the effects of a broker's pushes to a table. May outlive the broker.
-using PushEffectsByTable = std::function<PushEffects::Source(const TableSpec&)>;
-[[nodiscard]] PushEffectsByTable push_effects_of(BrokerCore& core);
-[[nodiscard]] PushEffectsByTable push_effects_of(Broker& broker);
 
 } // namespace rowq::detail

@@ -2,7 +2,7 @@
 // so they are encoded and sent chunk by chunk. Publishers and schedules supply the transaction.
 #pragma once
 
-#include "core/engine/publish/inserts.hpp"
+#include "core/engine/publish/push_hooks.hpp"
 
 namespace rowq::detail {
 

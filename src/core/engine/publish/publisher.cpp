@@ -1,10 +1,10 @@
 // The publisher: inserts all jobs of one push in a single transaction.
-#include "features/control/registry.hpp"
 #include "core/engine/notify/notifier.hpp"
+#include "core/engine/preflight/registration_check.hpp"
 #include "core/engine/publish/plain_push.hpp"
 #include "core/engine/publish/push_checks.hpp"
+#include "core/engine/publish/push_hooks.hpp"
 #include "core/engine/publish/push_plan.hpp"
-#include "features/unique/unique_push.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/db/conflict_retry.hpp"
 #include "core/storage/db/database.hpp"
@@ -53,10 +53,7 @@ struct PublisherCore::State {
     std::string queue;
     std::weak_ptr<Observer> observer;
     std::vector<std::weak_ptr<Middleware>> middleware = {};
-    PushEffects::Source effects = {};
-    control::TransitionEffects transition_effects = {};
-    std::mutex unique_mutex = {};
-    std::optional<UniqueTable> unique = {}; // set once, by the first unique push
+    PushHooks hooks = {};
     // Set once a push has shown that the server reports ids. Until then, ids are checked before the
     // commit.
     std::atomic<bool> returns_ids{false};
@@ -138,7 +135,7 @@ public:
         for (const auto& one : inserts_.settings) ++queues_[one.queue];
         db::inspect_for_client(
             to_.client, database_->kind(), schema_reader(),
-            [this](const auto& read) { effects_ = state_.effects(inserts_.settings, read); });
+            [this](const auto& read) { effects_ = state_.hooks.effects(inserts_.settings, read); });
     }
 
     [[nodiscard]] PushResults plain(std::size_t count, const IdSink& sink);
@@ -151,7 +148,6 @@ private:
     [[nodiscard]] PushEffects::Read schema_reader() const;
     void transact(const db::Database::Work& work, db::RunOptions limits);
     void check_order();
-    [[nodiscard]] const UniqueTable& unique_table();
     void wake() const;
     void report_pushed(const std::string& queue, std::size_t count) const;
 
@@ -199,7 +195,7 @@ void PublisherCore::Push::transact(const db::Database::Work& work, db::RunOption
 // The check reads through the broker, which a push on the application's connection does not need.
 void PublisherCore::Push::check_order() {
     if (state_.is_order_checked || to_.client != nullptr || to_.native) return;
-    control::check_order_on_citus(*database_, state_.table);
+    preflight::check_order_on_citus(*database_, state_.table);
     state_.is_order_checked = true;
 }
 
@@ -272,31 +268,21 @@ PushEffects::Read PublisherCore::Push::schema_reader() const {
     };
 }
 
-// Reads without the mutex, so concurrent first pushes may each inspect the table.
-const UniqueTable& PublisherCore::Push::unique_table() {
-    std::unique_lock lock(state_.unique_mutex);
-    if (state_.unique) return *state_.unique;
-    lock.unlock();
-    db::inspect_for_client(to_.client, database_->kind(), schema_reader(), [&](const auto& read) {
-        auto opened = UniqueTable::open(database_->kind(), state_.table, read);
-        lock.lock();
-        if (!state_.unique) state_.unique.emplace(std::move(opened));
-    });
-    return state_.unique.value();
-}
-
 PushResults PublisherCore::Push::unique(std::span<const std::string> keys) try {
     open_session();
     const PushTransaction transaction{
         [&](const auto& work) {
             transact(work, {.lock = std::chrono::milliseconds(250), .use = db::Use::application});
         },
+        [&](const auto& inspect) {
+            db::inspect_for_client(to_.client, database_->kind(), schema_reader(), inspect);
+        },
         handler_ != nullptr || session_,
         handler_ != nullptr || (session_ && session_->in_transaction()),
         to_.native.has_value(),
         effects_.get(),
-        state_.transition_effects};
-    auto results = push_with_keys(*database_, unique_table(), transaction, inserts_, keys);
+        state_.hooks.transition_effects};
+    auto results = state_.hooks.keyed->push(*database_, transaction, inserts_, keys);
     std::map<PushOutcome, std::size_t> counts;
     for (const auto outcome : results.outcomes) ++counts[outcome];
     const auto policy = inserts_.settings.front().options.on_conflict.value_or(OnConflict::keep);
@@ -347,9 +333,8 @@ PublisherCore::PublisherCore(
           }) {
     for (const auto& one : middleware_of(broker)) state_->middleware.emplace_back(one);
     const TableSpec& table = state_->table;
-    state_->effects = push_effects_of(broker)(table);
-    state_->transition_effects = control::transition_effects_of(broker, table);
     try {
+        state_->hooks = push_hooks_of(broker, table);
         if (!queue.empty()) check_queue_name(table, queue);
         check_destination(table, row_mode);
     } catch (const Error& error) {
@@ -365,6 +350,7 @@ PushResults PublisherCore::push(
         PushPlan plan;
         try {
             plan = plan_push(jobs, chosen, state_->table);
+            if (!plan.unique_keys.empty()) state_->hooks.keyed->check(plan, jobs.count);
         } catch (const Error& error) {
             throw state_->with_context(error, chosen.queue);
         }

@@ -1,9 +1,6 @@
 #include "core/engine/publish/push_plan.hpp"
 
-#include "core/engine/publish/push_checks.hpp"
 #include "core/foundation/base/json_object.hpp"
-#include "core/foundation/base/value_conversions.hpp"
-#include "features/unique/sql/unique_keys.hpp"
 
 #include <fmt/format.h>
 
@@ -59,25 +56,6 @@ bool are_alike(const PublisherCore::Jobs& jobs) {
     return true;
 }
 
-void check_unique_push(const PushPlan& plan, std::size_t jobs) {
-    require_of_push(
-        plan.unique_keys.size() == jobs && plan.options.size() == 1,
-        "unique jobs that are pushed together must each have a key, and the same type and other "
-        "options: push the others separately, in one transaction if they must commit together");
-    for (const auto& key : plan.unique_keys)
-        require_of_push(
-            !key.empty() && key.size() <= sql::max_unique_key_bytes && is_text_id(key),
-            "a unique key must be 1 to 255 bytes of UTF-8 without zero bytes; hash a longer one");
-    const auto& options = plan.options.front();
-    const auto window = options.unique_window.value_or(std::chrono::microseconds(0));
-    require_of_push(
-        window.count() >= 0 && window <= max_push_delay,
-        "the window of a unique key must be between 0 and 100 years");
-    require_of_push(
-        window.count() == 0 || options.on_conflict.value_or(OnConflict::keep) == OnConflict::keep,
-        "a window drops jobs, which replace and follow never do: use the conflict policy keep");
-}
-
 } // namespace
 
 std::string queue_of(const JobType& type, const TableSpec& table) {
@@ -126,8 +104,12 @@ PushPlan plan_push(
     }
     if (std::ranges::count(plan.options, plan.options.front()) == std::ssize(plan.options))
         plan.options.resize(1);
-    check_unique_push(plan, jobs.count);
     return plan;
+}
+
+bool needs_effects(const PushOptions& options) noexcept {
+    return options.keep_result || options.job_group || options.after_job_group ||
+           !options.after.empty() || options.run_anyway || options.expires;
 }
 
 } // namespace rowq::detail

@@ -20,8 +20,11 @@ struct PushPlan {
 [[nodiscard]] PushOptions options_of(
     const PublisherCore::Job& job, const PushOptions& call, const TableSpec& table);
 
-// For at least one job. Throws `invalid_config`, also if the jobs' unique keys or their options are invalid.
+// For at least one job. Throws `invalid_config`.
 [[nodiscard]] PushPlan plan_push(
     const PublisherCore::Jobs& jobs, const PushOptions& call, const TableSpec& table);
+
+// Whether one INSERT is not enough for a job with these options, whatever its unique key.
+[[nodiscard]] bool needs_effects(const PushOptions& options) noexcept;
 
 } // namespace rowq::detail

@@ -4,9 +4,9 @@
 #include "core/engine/preflight/startup_checks.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/query/bind.hpp"
-#include "features/control/sql/cancel.hpp"
+#include "core/storage/sql/states/job_view.hpp"
 
-namespace rowq::detail::control {
+namespace rowq::detail::transition {
 
 ClaimGuard::ClaimGuard(db::Database& database, const sql::TableSql& table)
     : refusals_(preflight::check_topology(
@@ -51,4 +51,4 @@ bool ClaimGuard::take_file_lock(const Id& id, const Value& key) {
     return lock.has_value();
 }
 
-} // namespace rowq::detail::control
+} // namespace rowq::detail::transition

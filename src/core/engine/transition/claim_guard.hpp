@@ -11,7 +11,7 @@
 #include <span>
 #include <vector>
 
-namespace rowq::detail::control {
+namespace rowq::detail::transition {
 
 // Leases and a server's row locks are visible to SQL on the row. Advisory locks and SQLite's file
 // locks are not, so this class tries to take them. Keep it until the transaction has ended, because
@@ -40,4 +40,4 @@ private:
     std::map<std::uint64_t, db::FileLock> held_;
 };
 
-} // namespace rowq::detail::control
+} // namespace rowq::detail::transition

@@ -1,13 +1,13 @@
 #include "core/engine/transition/transitions.hpp"
 
 #include "core/engine/transition/claim_guard.hpp"
-#include "core/model/lifecycle/incarnation.hpp"
 #include "core/foundation/base/value_conversions.hpp"
+#include "core/model/lifecycle/incarnation.hpp"
 
 #include <algorithm>
 #include <map>
 
-namespace rowq::detail::control {
+namespace rowq::detail::transition {
 
 std::vector<StoredJob> read_stored_jobs(const sql::TableSql& t, const db::Result& rows) {
     const auto formats = t.statement("");
@@ -25,7 +25,7 @@ std::vector<StoredJob> read_stored_jobs(const sql::TableSql& t, const db::Result
              .queue = text(2),
              .marker = lifecycle::Marker::in(row[7]),
              .has_wait_mark = lifecycle::is_wait_mark(due_at),
-             .incarnation = history::stored_incarnation(text(4)),
+             .incarnation = lifecycle::stored_incarnation(text(4)),
              .error = text(5),
              .ordered_key = text(6),
              .kind = text(8),
@@ -47,7 +47,7 @@ claim::Effects effects_on(
 std::int64_t BatchTransition::apply(std::span<const Id> ids, db::RunOptions limits) const {
     std::int64_t changed = 0;
     ClaimGuard guard(database, view.t);
-    history::Records records;
+    claim::Records records;
     const auto work = [&](db::Transaction& in) {
         std::map<std::string, std::vector<Id>> by_destination;
         for (const auto& locked : in.run(calls_for(ids, {&statements.lock, 1}))) {
@@ -69,7 +69,7 @@ std::int64_t BatchTransition::apply(std::span<const Id> ids, db::RunOptions limi
                     effects_on(effects, in, view, event, jobs, inputs.now),
                     std::back_inserter(all));
             auto added = recorder != nullptr ? recorder->records_of(in, view.t, event, jobs, inputs)
-                                             : history::Records();
+                                             : claim::Records();
             const auto expected = changed + std::ssize(jobs);
             const auto& steps = destination.empty() ? statements.change : statements.move;
             const auto calls = calls_for(jobs, steps, destination);
@@ -81,10 +81,10 @@ std::int64_t BatchTransition::apply(std::span<const Id> ids, db::RunOptions limi
             if (changed == expected) std::ranges::move(added, std::back_inserter(records));
             if (changed == expected && with_changed_jobs) with_changed_jobs(jobs, in);
         }
-        return in.finish(claim::effect_calls(all), history::Writes(records).optional());
+        return in.finish(claim::effect_calls(all), claim::RecordWrites(records).optional());
     };
     database.transact(work, limits);
-    history::write_rest_later(records);
+    claim::write_rest_later(records);
     return changed;
 }
 
@@ -119,4 +119,4 @@ std::vector<db::Call> BatchTransition::calls_for(
     return calls;
 }
 
-} // namespace rowq::detail::control
+} // namespace rowq::detail::transition

@@ -5,13 +5,13 @@
 #pragma once
 
 #include "core/engine/claim/settle/effects.hpp"
-#include "features/history/recorder.hpp"
+#include "core/engine/claim/settle/records.hpp"
 #include "core/storage/query/bind.hpp"
 #include "core/storage/sql/states/bulk_changes.hpp"
 
 #include <functional>
 
-namespace rowq::detail::control {
+namespace rowq::detail::transition {
 
 // What the life cycle needs to know about a job's row.
 struct StoredJob {
@@ -39,8 +39,6 @@ using InspectSchema = std::function<db::Result(const std::string& statement)>;
 using TransitionEffects = std::function<claim::Effects(
     lifecycle::Event event, std::span<const StoredJob> jobs, const InspectSchema& inspect)>;
 
-[[nodiscard]] TransitionEffects transition_effects_of(Broker& broker, const TableSpec& table);
-
 // Reads the jobs, and returns the event's effects. The transaction must have locked their rows, and
 // not yet have changed them.
 [[nodiscard]] claim::Effects effects_on(
@@ -66,9 +64,9 @@ struct BatchTransition {
     query::Inputs inputs; // every job moves to `destination`, unless that is empty
     // Returns those of the locked jobs that meet a condition that SQL cannot test. Optional.
     std::function<std::vector<Id>(std::vector<Id>, db::Transaction&)> narrow = {};
-    history::Recorder* recorder = nullptr; // for an event that the history records
+    claim::RecordWriter* recorder = nullptr; // for an event that has records
     // Called in the transaction, after it has changed these jobs and before their effects. Optional.
     std::function<void(std::span<const Id>, db::Transaction&)> with_changed_jobs = {};
 };
 
-} // namespace rowq::detail::control
+} // namespace rowq::detail::transition

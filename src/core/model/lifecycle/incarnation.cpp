@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
-namespace rowq::detail::history {
+namespace rowq::detail::lifecycle {
 
 std::string stored_incarnation(std::string_view created_at) {
     return created_at.empty() ? "" : fmt::format("{:x}", stable_hash({created_at}));
 }
 
-} // namespace rowq::detail::history
+} // namespace rowq::detail::lifecycle

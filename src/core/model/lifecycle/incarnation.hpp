@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace rowq::detail::history {
+namespace rowq::detail::lifecycle {
 
 // The form in which the control tables store a value of TableSql::incarnation(). Empty if that is.
 [[nodiscard]] std::string stored_incarnation(std::string_view created_at);
@@ -15,4 +15,4 @@ namespace rowq::detail::history {
     return one == other || one.empty() || other.empty();
 }
 
-} // namespace rowq::detail::history
+} // namespace rowq::detail::lifecycle

@@ -45,4 +45,11 @@ void check_moves(std::span<const Call> calls, const Results& results) {
     }
 }
 
+bool is_outage(const Error& error) noexcept {
+    const auto cause = error.cause();
+    return error.retryable() || error.connection_lost() || error.code() == ErrorCode::connect ||
+           error.code() == ErrorCode::closed || cause == ErrorCause::read_only ||
+           cause == ErrorCause::timeout || cause == ErrorCause::lock_not_available;
+}
+
 } // namespace rowq::detail::db

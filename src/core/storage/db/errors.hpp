@@ -27,4 +27,7 @@ void check_moves(std::span<const Call> calls, const Results& results);
 // Throws `database` unless a statement is given as many values as it has parameters.
 void check_parameter_count(std::size_t expected, std::size_t given);
 
+// Whether the error comes from an outage, a failover, a lock or the shutdown, and so needs no remedy.
+[[nodiscard]] bool is_outage(const Error& error) noexcept;
+
 } // namespace rowq::detail::db

@@ -6,8 +6,8 @@
 #include "core/storage/query/bind.hpp"
 #include "core/storage/sql/dialect.hpp"
 #include "core/storage/sql/mysql/catalog.hpp"
-#include "features/unique/sql/unique_keys.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
+#include "core/storage/sql/states/unique_slots.hpp"
 
 #include <rowq/table.hpp>
 

@@ -19,23 +19,6 @@ namespace rowq::detail::sql {
 class Sql;
 struct TableSql;
 
-// Options for the standard table that `rowq init` creates.
-struct InitOptions {
-    std::string table = "rowq_jobs";
-    ClaimStrategy strategy = ClaimStrategy::lease;
-    std::string lock_key = {};            // advisory strategy only; empty: the default
-    bool notify_trigger = false;          // add a NOTIFY trigger, if the database has notifications
-    bool done_jobs = false;               // add processed_at, so that finished jobs stay
-    bool binary_payload = false;          // the payload column takes any bytes
-    std::vector<Role> omitted_roles = {}; // see with_existing_columns()
-    std::optional<Ordering> order = {};
-    bool key_index = false; // add the index for claims of one partition key
-    bool exists = false;    // the name resolves to a table, so the DDL omits it and its indexes
-    bool has_required_key = false; // that table's partition key is NOT NULL
-
-    [[nodiscard]] Ordering ordering() const noexcept { return order.value_or(Ordering::none); }
-};
-
 struct Version {
     int major = 0;
     int minor = 0;
@@ -264,10 +247,6 @@ public:
 
     [[nodiscard]] virtual std::string index_ddl(
         const TableSpec& table, const IndexParts& index) const = 0;
-
-    // Idempotent DDL for the standard table and its claim index, in execution order. Concurrent
-    // runs can fail with unique_violation on PostgreSQL; the caller should then retry.
-    [[nodiscard]] virtual std::vector<std::string> init_ddl(const InitOptions& options) const = 0;
 
     // Selects the first existing schema of the search path. Only PostgreSQL supports it.
     [[nodiscard]] static std::string select_current_schema() { return "SELECT current_schema()"; }

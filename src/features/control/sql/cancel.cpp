@@ -2,16 +2,8 @@
 
 #include "core/storage/sql/claims/predicates.hpp"
 #include "core/storage/sql/claims/settlement.hpp"
-#include "features/unique/sql/unique_keys.hpp"
-
-#include <algorithm>
 
 namespace rowq::detail::sql {
-
-Statement cancel_claimed(const TableSql& t, CancelEffect effect) {
-    const Sql attempt = effect == CancelEffect::mark_dead ? set_last_attempt(t) : Sql();
-    return t.statement(separated({cancel_change(t, effect), attempt}, ", ") + where_claimed_row(t));
-}
 
 CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
     const TableSql& t = view.t;
@@ -30,25 +22,6 @@ CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
     return {
         t.statement(find), t.statement(find + t.lock_or_skip(row_change(effect))),
         t.statement(cancel_change(t, effect) + row)};
-}
-
-bool shares_lock_keys(const TableSpec& table) {
-    return !table.lock_key().empty() && std::ranges::none_of(table.lock_key(), [&](auto& part) {
-        return part.is_column && part.text == table.column(Role::id);
-    });
-}
-
-// IS TRUE keeps this a lookup by id.
-Statement probe_claim(const TableSql& t) {
-    std::string value = "NULL";
-    if (t.uses(ClaimStrategy::advisory)) value = t.dialect.advisory_key_is_free(t);
-    if (value.empty()) value = t.lock_key();
-    const Sql due = conjunction(
-        {shares_lock_keys(t.table) ? in_state(t, RowState::due) : is_pending(t),
-         is_not_deferred(t)});
-    return t.statement(
-        "SELECT " + value + " FROM " + t.name +
-        where({t.equals(Role::id, Parameter::id), due.empty() ? due : "(" + due + ") IS TRUE"}));
 }
 
 Statement make_due(const TableSql& t) {

@@ -1,7 +1,6 @@
 #include "features/control/sql/control_tables.hpp"
 
 #include "core/foundation/base/value_conversions.hpp"
-#include "core/storage/db/mysql_literal.hpp"
 #include "core/storage/sql/text.hpp"
 
 #include <fmt/format.h>
@@ -10,51 +9,13 @@
 
 namespace rowq::detail::sql {
 
-ControlSql::ControlSql(db::Kind kind, std::string_view job_table)
-    : kind_(kind), dialect_(dialect_for(kind)) {
-    const TableSpec table(Access::description(rowq::table(job_table).id("id")));
-    static_cast<void>(dialect_.quote_table(job_table)); // throws if a part is too long
-    schema_ = table.schema();
-    relation_ = table.relation();
-}
-
-// Only PostgreSQL has a search path. MySQL hides tables on which the user has no privilege.
-std::string ControlSql::locate(std::string_view control_table) const {
-    if (kind_ != db::Kind::postgres)
-        return fmt::format(
-            "SELECT {}, ({}), ({})", text_or_null(schema_), select_if_exists(control_table),
-            select_if_version_is_unknown());
-    return fmt::format(
-        "SELECT name, has_table_privilege(to_regclass(quote_ident(name) || '.{}'), 'SELECT'),"
-        " (SELECT 1 FROM pg_class c WHERE c.oid = to_regclass(quote_ident(name) || '.{}') AND NOT EXISTS"
-        " (SELECT 1 FROM pg_attribute WHERE attrelid = c.oid AND attname = 'schema_version'))"
-        " FROM (SELECT {} AS name) AS rowq_schema",
-        control_table, migrations_table, postgres_schema_name());
-}
-
-std::string ControlSql::select_if_version_is_unknown() const {
-    if (!is_mysql())
-        return select_if_exists(migrations_table) + " AND instr(sql, 'schema_version') = 0";
-    return fmt::format(
-        "SELECT NULLIF(max(column_name = 'schema_version'), 1) FROM information_schema.columns"
-        " WHERE table_schema = {} AND table_name = {}",
-        schema_.empty() ? "DATABASE()" : text_or_null(schema_), text_or_null(migrations_table));
-}
-
-std::string ControlSql::postgres_schema_name() const {
-    return fmt::format(
-        "CAST(COALESCE({}, (SELECT nspname FROM pg_namespace n JOIN pg_class c"
-        " ON c.relnamespace = n.oid WHERE c.oid = to_regclass({})), current_schema()) AS text)",
-        text_or_null(schema_), literal(qualified(relation_)));
-}
-
 // pg_publication_namespace lists the publications FOR TABLES IN SCHEMA, but a server before version 15
 // would reject a query that reads it. Each of its rows depends on its schema and its publication, so
 // pg_depend has the same facts. A user who may not create tables cannot harm a replica.
 std::string ControlSql::select_replication_problem(bool with_job_table) const {
-    if (kind_ != db::Kind::postgres) return {};
+    if (kind() != db::Kind::postgres) return {};
     std::vector<std::string> tables;
-    if (with_job_table) tables.push_back("(0, " + literal(relation_) + ")");
+    if (with_job_table) tables.push_back("(0, " + literal(relation()) + ")");
     for (const auto table : control_tables)
         tables.push_back(fmt::format("({}, {})", tables.size(), literal(table)));
     return fmt::format(
@@ -75,36 +36,31 @@ std::string ControlSql::select_replication_problem(bool with_job_table) const {
 }
 
 std::optional<std::string> ControlSql::require_job_table_schema() const {
-    if (kind_ != db::Kind::postgres || !schema_.empty()) return std::nullopt;
+    if (kind() != db::Kind::postgres || !schema().empty()) return std::nullopt;
     return fmt::format(
         "DO $rowq$ BEGIN IF EXISTS (SELECT 1 FROM pg_class c JOIN pg_namespace n"
         " ON n.oid = relnamespace WHERE c.oid = to_regclass({0}) AND nspname <> current_schema())"
         " THEN RAISE 'the job table % is not in the schema %, where this script creates tables',"
         " {0}, current_schema() USING HINT = 'Print the script with --table SCHEMA.TABLE.';"
         " END IF; END $rowq$",
-        literal(qualified(relation_)));
+        literal(qualified(relation())));
 }
 
 std::string ControlSql::select_control_tables() const {
-    if (kind_ == db::Kind::postgres)
+    if (kind() == db::Kind::postgres)
         return "SELECT CAST(relname AS text), EXISTS (SELECT 1 FROM pg_index WHERE indrelid = c.oid"
                " AND indisunique) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace"
                " WHERE relname LIKE 'rowq%' AND relkind IN ('r', 'p') AND nspname = " +
-               literal(schema_);
-    if (kind_ == db::Kind::sqlite)
+               literal(schema());
+    if (kind() == db::Kind::sqlite)
         return "SELECT name, 1 FROM " + qualified("sqlite_master") + " WHERE name LIKE 'rowq%'";
     return "SELECT table_name, 1 FROM information_schema.tables WHERE table_name LIKE 'rowq%'"
            " AND table_schema = " +
-           (schema_.empty() ? "DATABASE()" : text_or_null(schema_));
+           (schema().empty() ? "DATABASE()" : text_or_null(schema()));
 }
 
 std::string ControlSql::select_nothing_from(std::string_view control_table) const {
     return "SELECT 1 FROM " + qualified(control_table) + " WHERE 1 = 0";
-}
-
-std::string ControlSql::select_registration() const {
-    return "SELECT claim, lock_key, job_order FROM " + qualified(registrations_table) +
-           " WHERE table_name = " + job_table_key();
 }
 
 std::string ControlSql::write_registration(const Registration& settings, bool replace) const {
@@ -119,7 +75,7 @@ std::string ControlSql::write_registration(const Registration& settings, bool re
 }
 
 std::string ControlSql::own_lock_key() const {
-    auto name = schema_.empty() || is_mysql() ? relation_ : schema_ + "." + relation_;
+    auto name = schema().empty() || is_mysql() ? relation() : schema() + "." + relation();
     std::ranges::replace(name, '{', '('); // braces would name a column
     std::ranges::replace(name, '}', ')');
     return "rowq:" + name + ":{id}";
@@ -127,14 +83,14 @@ std::string ControlSql::own_lock_key() const {
 
 std::string ControlSql::insert_own_lock_key_if_new() const {
     auto key = text_or_null(own_lock_key());
-    if (kind_ == db::Kind::postgres && schema_.empty())
+    if (kind() == db::Kind::postgres && schema().empty())
         key = "overlay(" + key + " PLACING translate(current_schema(), '{}', '()') || '.'" +
               " FROM 6 FOR 0)";
     return fmt::format(
         "INSERT INTO {} (table_name, claim, lock_key) SELECT {}, 'advisory', {}{}"
         " WHERE NOT EXISTS ({}){}",
         qualified(registrations_table), job_table_key(), key, pick("", " FROM DUAL", ""),
-        select_if_exists(relation_), on_duplicate("table_name", ""));
+        select_if_exists(relation()), on_duplicate("table_name", ""));
 }
 
 std::string ControlSql::delete_registration() const {
@@ -143,7 +99,7 @@ std::string ControlSql::delete_registration() const {
 }
 
 std::string ControlSql::delete_registration_if_dropped() const {
-    return delete_registration() + " AND NOT EXISTS (" + select_if_exists(relation_) + ")";
+    return delete_registration() + " AND NOT EXISTS (" + select_if_exists(relation()) + ")";
 }
 
 std::vector<std::string> ControlSql::delete_workflows_if_dropped() const {
@@ -151,59 +107,20 @@ std::vector<std::string> ControlSql::delete_workflows_if_dropped() const {
     for (const auto table : {waits_table, promises_table, history_table, death_hooks_table})
         statements.push_back(fmt::format(
             "DELETE FROM {} WHERE table_name = {} AND NOT EXISTS ({})", qualified(table),
-            job_table_key(), select_if_exists(relation_)));
+            job_table_key(), select_if_exists(relation())));
     return statements;
-}
-
-std::string ControlSql::grant_reading() const {
-    return "GRANT SELECT ON " + qualified(registrations_table);
 }
 
 std::string ControlSql::grant_shared_state() const {
     return fmt::format(
         "GRANT SELECT, INSERT, UPDATE, DELETE on the tables named rowq_*{} to this user, or run "
         "\"rowq doctor\" as this user to list what it lacks",
-        schema_.empty() ? "" : " in " + schema_);
-}
-
-bool ControlSql::is_mysql() const noexcept {
-    return kind_ == db::Kind::mysql || kind_ == db::Kind::mariadb;
+        schema().empty() ? "" : " in " + schema());
 }
 
 std::string ControlSql::pick(const char* postgres, const char* mysql, const char* sqlite) const {
     if (is_mysql()) return mysql;
-    return kind_ == db::Kind::postgres ? postgres : sqlite;
-}
-
-std::string ControlSql::text_or_null(std::string_view text) const {
-    if (text.empty()) return "NULL";
-    if (!is_mysql()) return literal(text);
-    std::string result; // printed statements run under any sql_mode
-    db::append_mysql_text(result, text);
-    return result;
-}
-
-std::string ControlSql::qualified(std::string_view table) const {
-    return (schema_.empty() ? "" : dialect_.quote(schema_) + ".") + dialect_.quote(table);
-}
-
-std::string ControlSql::select_if_exists(std::string_view table) const {
-    if (kind_ == db::Kind::postgres)
-        return "SELECT 1 WHERE to_regclass(" + literal(qualified(table)) + ") IS NOT NULL";
-    if (kind_ == db::Kind::sqlite)
-        return fmt::format(
-            "SELECT 1 FROM {} WHERE name = {} COLLATE NOCASE", qualified("sqlite_master"),
-            literal(table));
-    return fmt::format(
-        "SELECT 1 FROM information_schema.tables WHERE table_schema = {} AND table_name = {}",
-        schema_.empty() ? "DATABASE()" : text_or_null(schema_), text_or_null(table));
-}
-
-// All spellings of a table have one key. On SQLite, the column's collation ignores case.
-std::string ControlSql::job_table_key() const {
-    const auto name = text_or_null(relation_);
-    return is_mysql() ? fmt::format("IF(@@lower_case_table_names = 0, {0}, LOWER({0}))", name)
-                      : name;
+    return kind() == db::Kind::postgres ? postgres : sqlite;
 }
 
 // Has the same value throughout a statement.

@@ -2,14 +2,12 @@
 // are literals, so that the statements can be printed for other migration tools.
 #pragma once
 
-#include "core/storage/sql/dialect.hpp"
+#include "core/storage/sql/schema/schema_sql.hpp"
 
 #include <rowq/control.hpp>
 
 namespace rowq::detail::sql {
 
-inline constexpr std::string_view migrations_table = "rowq_migrations";
-inline constexpr std::string_view registrations_table = "rowq_tables";
 inline constexpr std::string_view pauses_table = "rowq_pauses";
 inline constexpr std::string_view cancel_requests_table = "rowq_cancel_requests";
 inline constexpr std::string_view maintenance_leases_table = "rowq_maintenance_leases";
@@ -39,17 +37,9 @@ inline constexpr std::array control_tables{
 inline constexpr std::size_t max_shared_queue_bytes = 255;
 
 // Generates the statements for one job table and the control tables of its schema.
-class ControlSql {
+class ControlSql : public SchemaSql {
 public:
-    // Throws `invalid_config` if `job_table` is not a valid name.
-    ControlSql(db::Kind kind, std::string_view job_table);
-
-    // Selects one row: the job table's schema (the default one if the table does not exist); whether
-    // the user may read `control_table` there, which is NULL if that does not exist; and NULL unless
-    // the control tables are of an unknown version, because migrations_table lacks the column schema_version.
-    [[nodiscard]] std::string locate(std::string_view control_table) const;
-    // Sets the schema that locate() found. Until then, names are qualified like the job table's.
-    void set_schema(std::string schema) { schema_ = std::move(schema); }
+    using SchemaSql::SchemaSql;
 
     // For scripts, which cannot use locate(): a statement that fails if unqualified DDL would create
     // tables in another schema than the job table's. Empty if that cannot happen.
@@ -62,8 +52,6 @@ public:
     [[nodiscard]] std::string select_control_tables() const;
     [[nodiscard]] std::string select_nothing_from(std::string_view control_table) const;
 
-    // Selects claim, lock_key and job_order.
-    [[nodiscard]] std::string select_registration() const;
     // Keeps an existing registration unless `replace` is set.
     [[nodiscard]] std::string write_registration(const Registration& settings, bool replace) const;
     // The default lock key of a new registration: "rowq:SCHEMA.TABLE:{id}". MySQL's lock names
@@ -75,35 +63,16 @@ public:
     [[nodiscard]] std::string delete_registration_if_dropped() const;
     // A new table of the same name numbers its jobs from the start, and must not inherit their results.
     [[nodiscard]] std::vector<std::string> delete_workflows_if_dropped() const;
-    [[nodiscard]] std::string grant_reading() const;      // without "TO user"
     [[nodiscard]] std::string grant_shared_state() const; // for workers and operators
 
-    // The parts from which the other files of this folder build their statements.
-    [[nodiscard]] db::Kind kind() const noexcept { return kind_; }
-    [[nodiscard]] const std::string& schema() const noexcept { return schema_; }
-    [[nodiscard]] const Dialect& dialect() const noexcept { return dialect_; }
+    // The parts from which the features build their statements.
     [[nodiscard]] std::string pick(
         const char* postgres, const char* mysql, const char* sqlite) const;
-    [[nodiscard]] std::string qualified(std::string_view table) const;
-    [[nodiscard]] std::string job_table_key() const;
-    [[nodiscard]] bool is_mysql() const noexcept;
     [[nodiscard]] std::string epoch_milliseconds() const; // the database's time
     [[nodiscard]] std::string on_duplicate(const std::string& key, const std::string& update) const;
     // For on_duplicate(): sets the table's changed_ms to the time that was to be inserted, or as much
     // later as is needed to make the column grow.
     [[nodiscard]] std::string advance_changed_time(std::string_view table) const;
-    [[nodiscard]] std::string postgres_schema_name() const; // an expression; see locate()
-    // Selects a row if the table exists in the job table's schema.
-    [[nodiscard]] std::string select_if_exists(std::string_view table) const;
-
-private:
-    [[nodiscard]] std::string select_if_version_is_unknown() const; // not for PostgreSQL
-    [[nodiscard]] std::string text_or_null(std::string_view text) const;
-
-    db::Kind kind_;
-    const Dialect& dialect_;
-    std::string schema_;
-    std::string relation_;
 };
 
 } // namespace rowq::detail::sql

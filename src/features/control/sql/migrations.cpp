@@ -1,7 +1,7 @@
 #include "features/control/sql/migrations.hpp"
 
-#include "features/control/sql/shared_state.hpp"
 #include "core/storage/sql/text.hpp"
+#include "features/control/sql/shared_state.hpp"
 
 #include <fmt/format.h>
 

@@ -5,8 +5,8 @@
 // revision is still the one that the caller has read.
 #pragma once
 
-#include "features/control/sql/control_tables.hpp"
 #include "core/storage/sql/table_sql.hpp"
+#include "features/control/sql/control_tables.hpp"
 
 #include <chrono>
 

@@ -4,8 +4,8 @@
 // the primary key and old ones are deleted from the other, and writers share no counter.
 #pragma once
 
-#include "features/control/sql/control_tables.hpp"
 #include "core/storage/sql/table_sql.hpp"
+#include "features/control/sql/control_tables.hpp"
 
 #include <rowq/history.hpp>
 

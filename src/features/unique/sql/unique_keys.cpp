@@ -1,9 +1,7 @@
 #include "features/unique/sql/unique_keys.hpp"
 
 #include "core/storage/sql/claims/predicates.hpp"
-#include "core/storage/sql/schema/column_types.hpp"
 #include "core/storage/sql/states/state_changes.hpp"
-#include "features/workflow/sql/workflow.hpp"
 
 #include <fmt/format.h>
 
@@ -13,67 +11,6 @@
 namespace rowq::detail::sql {
 
 namespace {
-
-std::string rank_of(const TableSql& t) { return t.column(Role::unique_slot); }
-
-// The real queue column, even if partition keys act as FIFO groups. Null if there is none.
-const std::string* key_queue_column(const TableSpec& table) {
-    if (table.ordered_by_key()) return table.queue_column();
-    return table.has(Role::queue) ? &table.column(Role::queue) : nullptr;
-}
-
-// The column that gives the queue in the unique index. Null if there is none.
-const std::string* indexed_queue_column(const TableSql& t) {
-    const auto* queue = key_queue_column(t.table);
-    const auto* copy = t.catalog.find(generated_queue_column);
-    return queue != nullptr && copy != nullptr && copy->computed ? &copy->name : queue;
-}
-
-std::vector<std::string> unique_index_columns(const TableSql& t) {
-    std::vector<std::string> names;
-    for (const Role role : {Role::unique_slot, Role::unique_key})
-        names.emplace_back(t.has(role) ? t.table.column(role) : to_string(role));
-    if (const auto* queue = indexed_queue_column(t)) names.push_back(*queue);
-    return names;
-}
-
-// Only for jobs that have a rank.
-Sql in_key_queue(const TableSql& t, const Sql& queue) {
-    const auto* column = indexed_queue_column(t);
-    return column == nullptr ? Sql() : t.dialect.quote(*column) + " = " + queue;
-}
-
-std::string key_queue_of_row(const TableSql& t) {
-    const auto* column = key_queue_column(t.table);
-    return column == nullptr ? "''" : t.name + "." + t.dialect.quote(*column);
-}
-
-// The clauses that look a key up in the ranks from `first` to `last`. If its statistics date from an empty
-// table, PostgreSQL may scan the queue's claim index instead, unless it has to sort by the rank.
-Sql where_in_ranks(const TableSql& t, int first, int last, const Sql& condition) {
-    const bool sorts = t.dialect.index_features().may_filter_keys;
-    std::string list = std::to_string(first);
-    for (int rank = std::min(first + 1, last); rank <= last; ++rank)
-        list += fmt::format(", {}", rank);
-    const auto ranks = first == last && !sorts ? fmt::format(" = {}", first) : " IN (" + list + ")";
-    return where({rank_of(t) + ranks, condition}) + (sorts ? " ORDER BY " + rank_of(t) : "");
-}
-
-// The id of the job that holds the key of the outer row and meets `condition`, or NULL.
-Sql key_holder(const TableSql& t, const Sql& condition = {}) {
-    const Sql same_key = t.equals(Role::unique_key, t.name + "." + t.column(Role::unique_key));
-    return "(SELECT " + t.id + " FROM " + t.name + " AS rowq_holder" +
-           where_in_ranks(
-               t, 0, 0, conjunction({same_key, in_key_queue(t, key_queue_of_row(t)), condition})) +
-           ")";
-}
-
-// For key_holder(): the holder comes after the outer row in the claim order.
-Sql is_later_job(const TableSql& t) {
-    std::vector<std::string> place;
-    for (const auto& column : t.sort_columns()) place.push_back(t.name + "." + column.name);
-    return "((" + t.claim_order() + ") > (" + joined(place, ", ") + ")) IS TRUE";
-}
 
 // Ignores the `where`, because another subscription may be running a job that fails it.
 Sql has_ended(const TableSql& t, bool counts_dead = true) {
@@ -122,13 +59,6 @@ Sql outranks_key_holder(const TableSql& t) {
          key_holder(t, can_yield) + " IS NOT NULL"});
 }
 
-// A rank above 2 that no other job has. Larger ranks are promoted first, and go to smaller ids.
-std::string own_rank(const TableSql& t) {
-    if (const auto* id = t.find(Role::id); id != nullptr && is_integer(*id))
-        return "4000000000000000003 - " + t.id + " % 4000000000000000000";
-    return "3 + " + std::string(t.dialect.random_integer());
-}
-
 // IS TRUE keeps this a lookup by id.
 Sql where_job(const TableSql& t, const Sql& condition = "true") {
     return where({t.equals(Role::id, Parameter::id), "(" + condition + ") IS TRUE"});
@@ -156,18 +86,6 @@ std::vector<std::string> unique_key_columns(const Dialect& dialect) {
         "unique_slot bigint"};
 }
 
-IndexParts unique_index(const TableSql& t) {
-    auto names = unique_index_columns(t);
-    for (auto& name : names) name = t.dialect.quote(name);
-    return {"_unique_key", "(" + joined(names, ", ") + ")", names.front() + " IS NOT NULL"};
-}
-
-const CatalogIndex* find_unique_index(const TableSql& t) {
-    const auto& all = t.catalog.indexes;
-    const auto found = std::ranges::find(all, unique_index_columns(t), &CatalogIndex::columns);
-    return found == all.end() ? nullptr : &*found;
-}
-
 std::vector<std::string> unique_key_ddl(const TableSql& t) {
     std::vector<std::string> statements;
     for (const auto& column : unique_key_columns(t.dialect)) {
@@ -178,54 +96,6 @@ std::vector<std::string> unique_key_ddl(const TableSql& t) {
     if (find_unique_index(t) == nullptr)
         statements.push_back(index.insert(index.find("INDEX"), "UNIQUE "));
     return statements;
-}
-
-std::optional<std::string> galera_index_ddl(
-    const TableSql& t, const std::function<std::string(const Statement&)>& read_text) {
-    const auto* index = find_unique_index(t);
-    const auto* queue = key_queue_column(t.table);
-    if (index == nullptr || queue == nullptr || index->columns.back() != *queue)
-        return std::nullopt;
-    const auto collation = read_text(t.statement(
-        "SELECT COLLATION(MAX(" + t.dialect.quote(*queue) + ")) FROM " + t.name + " WHERE false"));
-    const auto type =
-        t.catalog.find(*queue)->type + (collation == "binary" ? "" : " COLLATE " + collation);
-    return fmt::format(
-        "ALTER TABLE {table} ADD {copy} {type} AS (IF({slot} IS NULL, NULL, {queue})) STORED, "
-        "DROP INDEX {index}, ADD UNIQUE INDEX {index} ({slot}, {key}, {copy})",
-        fmt::arg("table", t.name), fmt::arg("copy", generated_queue_column), fmt::arg("type", type),
-        fmt::arg("queue", t.dialect.quote(*queue)), fmt::arg("index", t.dialect.quote(index->name)),
-        fmt::arg("slot", t.dialect.quote(index->columns[0])),
-        fmt::arg("key", t.dialect.quote(index->columns[1])));
-}
-
-Sql is_not_deferred(const TableSql& t) {
-    return t.has(Role::unique_slot) ? "(" + rank_of(t) + " > 0) IS NOT TRUE" : "";
-}
-
-Sql waits_for_no_later_job(const TableSql& t) {
-    if (!t.has(Role::unique_slot)) return {};
-    return "(" + is_not_deferred(t) + " OR " + key_holder(t, is_later_job(t)) + " IS NULL)";
-}
-
-Sql redriven_rank(const TableSql& t, bool moves) {
-    return "CASE" + (moves ? "" : " WHEN " + rank_of(t) + " = 0 THEN 0") + " WHEN " +
-           t.column(Role::unique_key) + " IS NOT NULL THEN " + own_rank(t) + " END";
-}
-
-// The lock keeps the deferred job from leaving its rank before the insert conflicts with it.
-Sql last_rank(const TableSql& t) {
-    const Sql key = conjunction(
-        {t.equals(Role::unique_key, {Parameter::data, false}),
-         in_key_queue(t, {Parameter::queue, false})});
-    const auto find = [&](int first, int last, const char* lock) {
-        return "(SELECT " + rank_of(t) + " FROM " + t.name + " AS rowq_deferred" +
-               where_in_ranks(t, first, last, key) + " LIMIT 1" + lock + "), ";
-    };
-    if (!t.dialect.capabilities().inserts_lock_their_reads)
-        return "COALESCE(" + find(1, 2, " FOR SHARE") + "0)";
-    // InnoDB locks what this reads. With a list of ranks, it may scan and wait for a running job.
-    return "COALESCE(" + find(1, 1, "") + find(2, 2, "") + "0)";
 }
 
 // Pads the keys with empty ones to a power of two, which keeps the number of distinct statements small.
@@ -284,21 +154,6 @@ Statement select_possibly_crashed(const TableSql& t, std::span<const Id> ids) {
     return t.statement(
         "SELECT " + t.id + " FROM " + t.name +
         where({id_among(t, ids), "(" + may_have_crashed + ") IS TRUE"}));
-}
-
-// The first condition is that of workflow::Record::lifts_deadline(). The key of a parallel call ends
-// with a colon, and that of a member with its name.
-Statement select_any_step(const TableSql& t, const ControlSql& control, const Id& job) {
-    const auto lifts_deadline = fmt::format(
-        "name NOT LIKE '%:j%' OR call_type NOT IN ('s', 'p') OR "
-        "state = {} AND (call_type = 's' OR name LIKE '%:j%:_%')",
-        static_cast<int>(ResultState::done));
-    return t.statement(
-        "SELECT CASE WHEN " + lifts_deadline + " THEN 1 ELSE 0 END AS rowq_lifts FROM " +
-        control.qualified(promises_table) +
-        " WHERE owner = " + Sql::value(owner::of(owner::steps, rowq::to_string(job))) +
-        " AND (name LIKE '%:j%' OR name LIKE '%:b%')" +
-        " AND (table_name = " + control.job_table_key() + ") IS TRUE ORDER BY 1 DESC LIMIT 1");
 }
 
 Statement select_awaited_job(const TableSql& t) {

@@ -1,46 +1,17 @@
-// The SQL of unique jobs. The jobs of a key have a rank, which is stored in the column unique_slot.
-// A unique index on (rank, key, queue) admits one job to each rank of a key, and claims take no job
-// whose rank is above 0. Two jobs of a key therefore never run at once, whatever publishers and
-// workers do.
-//
-//   NULL       the job has no key, or has ended
-//   0          the job holds its key
-//   1          the job is deferred until it can move to rank 0
-//   2          likewise, and it replaces the job with rank 0 if that fails
-//   3 or more  like 1, but pushes ignore it; one per job, so that a redrive meets no conflict
+// The statements that push unique jobs and hand their keys on. unique_slots.hpp explains the ranks.
 #pragma once
 
+#include "core/storage/sql/states/unique_slots.hpp"
 #include "features/control/sql/control_tables.hpp"
-#include "core/storage/sql/table_sql.hpp"
-
-#include <functional>
 
 namespace rowq::detail::sql {
 
 inline constexpr std::size_t max_unique_key_bytes = 255;
-inline constexpr std::string_view generated_queue_column = "unique_queue"; // see galera_index_ddl()
 
 // The definitions of the standard table's two columns.
 [[nodiscard]] std::vector<std::string> unique_key_columns(const Dialect& dialect);
-[[nodiscard]] IndexParts unique_index(const TableSql& t);
-[[nodiscard]] const CatalogIndex* find_unique_index(const TableSql& t); // null if it is missing
 // The DDL that adds the columns and the index, as far as the catalog lacks them.
 [[nodiscard]] std::vector<std::string> unique_key_ddl(const TableSql& t);
-// Galera lets two writes conflict if their entries in a unique index are alike, unless these are NULL in
-// every column. All jobs of a queue that have no key would conflict. This DDL replaces the queue in the
-// index with a generated column that is NULL for them. Empty if there is nothing to replace.
-[[nodiscard]] std::optional<std::string> galera_index_ddl(
-    const TableSql& t, const std::function<std::string(const Statement&)>& read_text);
-
-// These two conditions are empty if the table has no unique keys.
-[[nodiscard]] Sql is_not_deferred(const TableSql& t);
-// In strict order a deferred job keeps its place, unless it would block the job that it waits for.
-[[nodiscard]] Sql waits_for_no_later_job(const TableSql& t);
-
-// The rank of a job that is redriven, within its queue or from another queue or table.
-[[nodiscard]] Sql redriven_rank(const TableSql& t, bool moves);
-// The rank in which a new job conflicts with the last job of its key, which is a Parameter::data.
-[[nodiscard]] Sql last_rank(const TableSql& t);
 
 struct KeyLookup {
     bool only_deferred = false;   // leaves out rank 0
@@ -58,9 +29,6 @@ struct KeyLookup {
 // Selects those of the jobs whose latest attempt may have crashed. If it was their last, they die at
 // their next claim.
 [[nodiscard]] Statement select_possibly_crashed(const TableSql& t, std::span<const Id> ids);
-// Selects a row if the job has stored a step, or its start. Its value is 1 if the job's deadline is lifted.
-[[nodiscard]] Statement select_any_step(
-    const TableSql& t, const ControlSql& control, const Id& job);
 // Selects the job that holds the key for which the job Parameter::id waits, or NULL, and that key.
 // No row if the job is not deferred.
 [[nodiscard]] Statement select_awaited_job(const TableSql& t);

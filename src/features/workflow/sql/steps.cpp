@@ -78,4 +78,19 @@ std::string select_step_as_text(const WorkflowSql& w, const Promise& step) {
     return "SELECT 1 FROM " + w.promises() + where_step_is(w, step);
 }
 
+// The first condition is that of workflow::Record::lifts_deadline(). The key of a parallel call ends
+// with a colon, and that of a member with its name.
+Statement select_any_step(const TableSql& t, const ControlSql& control, const Id& job) {
+    const auto lifts_deadline = fmt::format(
+        "name NOT LIKE '%:j%' OR call_type NOT IN ('s', 'p') OR "
+        "state = {} AND (call_type = 's' OR name LIKE '%:j%:_%')",
+        static_cast<int>(ResultState::done));
+    return t.statement(
+        "SELECT CASE WHEN " + lifts_deadline + " THEN 1 ELSE 0 END AS rowq_lifts FROM " +
+        control.qualified(promises_table) +
+        " WHERE owner = " + Sql::value(owner::of(owner::steps, rowq::to_string(job))) +
+        " AND (name LIKE '%:j%' OR name LIKE '%:b%')" +
+        " AND (table_name = " + control.job_table_key() + ") IS TRUE ORDER BY 1 DESC LIMIT 1");
+}
+
 } // namespace rowq::detail::sql

@@ -20,4 +20,8 @@ namespace rowq::detail::sql {
     const WorkflowSql& w, const Promise& from, const Promise& to);
 [[nodiscard]] std::string select_step_as_text(const WorkflowSql& w, const Promise& step);
 
+// Selects a row if the job has stored a step, or its start. Its value is 1 if the job's deadline is lifted.
+[[nodiscard]] Statement select_any_step(
+    const TableSql& t, const ControlSql& control, const Id& job);
+
 } // namespace rowq::detail::sql

@@ -1,8 +1,8 @@
 // The rows of rowq_promises and rowq_waits, and what their statements share.
 #pragma once
 
-#include "features/control/sql/control_tables.hpp"
 #include "core/storage/sql/states/job_view.hpp"
+#include "features/control/sql/control_tables.hpp"
 
 #include <rowq/workflow.hpp>
 

@@ -1,11 +1,11 @@
 #include "operations/admin/doctor/examination.hpp"
 
 #include "core/foundation/base/value_conversions.hpp"
-#include "operations/admin/explain/run_rules.hpp"
-#include "operations/admin/queue_stats.hpp"
 #include "core/storage/db/sqlite/lock_holder.hpp"
 #include "core/storage/query/bind.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
+#include "operations/admin/explain/run_rules.hpp"
+#include "operations/admin/queue_stats.hpp"
 
 #include <rowq/error.hpp>
 #include <rowq/internal/text.hpp>

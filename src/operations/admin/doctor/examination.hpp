@@ -4,9 +4,9 @@
 #include "core/engine/claim/open_queue.hpp"
 #include "core/engine/preflight/startup_checks.hpp"
 #include "core/foundation/runtime/deadline.hpp"
+#include "core/storage/db/database.hpp"
 #include "operations/admin/job_tables.hpp"
 #include "operations/admin/source.hpp"
-#include "core/storage/db/database.hpp"
 #include "operations/sql/doctor.hpp"
 
 #include <rowq/diagnosis.hpp>

@@ -196,7 +196,7 @@ void check_history(Examination& exam) {
          Severity::warning,
          "the history is on, but rowq_history is missing or hidden from this user, so failing hosts and kinds go unnoticed",
          {},
-         control::command_for("migrate", table)});
+         preflight::command_for("migrate", table)});
 }
 
 } // namespace rowq::detail::admin

@@ -1,13 +1,13 @@
 // Starts from symptoms: finds the jobs that do not get done, and asks explain() for the cause. So a
 // cause that no other check knows still yields a finding.
 #include "core/foundation/runtime/deadline.hpp"
+#include "core/storage/query/bind.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/explain/explain.hpp"
 #include "operations/admin/explain/reasons.hpp"
 #include "operations/admin/job_list.hpp"
 #include "operations/admin/limits.hpp"
 #include "operations/admin/scan_walker.hpp"
-#include "core/storage/query/bind.hpp"
 #include "operations/sql/explain.hpp"
 
 #include <rowq/internal/text.hpp>

@@ -1,10 +1,10 @@
 // A failed push leaves nothing in the database, so a table that rejects every job looks idle. A trial
 // insert would use up an id and fire triggers, so these checks read the catalog instead.
-#include "features/control/schema.hpp"
 #include "core/engine/preflight/topology.hpp"
 #include "core/foundation/base/value_conversions.hpp"
-#include "operations/admin/doctor/examination.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
+#include "features/control/schema.hpp"
+#include "operations/admin/doctor/examination.hpp"
 
 namespace rowq::detail::admin {
 

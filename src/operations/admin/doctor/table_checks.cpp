@@ -1,8 +1,8 @@
 // Checks whether workers can start on the table, and whether their claims are efficient.
 #include "core/engine/preflight/topology.hpp"
-#include "operations/admin/doctor/examination.hpp"
 #include "core/storage/query/bind.hpp"
 #include "core/storage/sql/schema/recommended_indexes.hpp"
+#include "operations/admin/doctor/examination.hpp"
 
 #include <fmt/format.h>
 

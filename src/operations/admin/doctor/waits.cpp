@@ -1,11 +1,11 @@
 // Finds the waits that can never end, or that no worker ends.
 #include "core/foundation/runtime/deadline.hpp"
+#include "features/workflow/sql/workflow_queries.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/explain/explain.hpp"
 #include "operations/admin/explain/reasons.hpp"
 #include "operations/admin/job_list.hpp"
 #include "operations/admin/workflows.hpp"
-#include "features/workflow/sql/workflow_queries.hpp"
 
 #include <rowq/internal/text.hpp>
 

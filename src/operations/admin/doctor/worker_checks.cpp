@@ -1,13 +1,13 @@
 // Checks the control tables, and what they say about queues and workers.
-#include "features/control/installation.hpp"
 #include "core/engine/preflight/registration.hpp"
+#include "core/storage/query/bind.hpp"
+#include "core/storage/sql/claims/fifo.hpp"
+#include "features/control/installation.hpp"
 #include "features/control/registry.hpp"
 #include "features/cron/schedule_store.hpp"
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/explain/explain.hpp"
 #include "operations/admin/explain/run_rules.hpp"
-#include "core/storage/query/bind.hpp"
-#include "core/storage/sql/claims/fifo.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -198,7 +198,7 @@ void check_control_tables(Examination& exam) try {
              ? found.gap + ", so a worker that starts now runs no job"
              : "the control tables are missing or hidden from this user, so features such as pauses, limits or schedules are unavailable",
          {},
-         control::command_for("migrate", table)});
+         preflight::command_for("migrate", table)});
 } catch (const Error& error) {
     if (error.code() != ErrorCode::invalid_config) throw;
     exam.add(
@@ -227,7 +227,7 @@ void check_feature_privileges(Examination& exam) {
 }
 
 void check_registration(Examination& exam) {
-    control::RegistrationCheck registration(exam.database());
+    preflight::RegistrationCheck registration(exam.database());
     auto findings = registration.check(exam.subscription().planned().table);
     // check_control_tables() reports that the user may not read the registration.
     const auto denied = std::erase_if(

@@ -1,7 +1,7 @@
 // Workers that are missing, busy or failing, according to their heartbeats.
 #include "core/foundation/base/value_conversions.hpp"
-#include "operations/admin/explain/situation.hpp"
 #include "core/storage/sql/text.hpp"
+#include "operations/admin/explain/situation.hpp"
 
 #include <rowq/internal/similar_name.hpp>
 #include <rowq/internal/text.hpp>
@@ -131,11 +131,12 @@ void add_no_worker(const Situation& at, Reasons& reasons) {
             {{"similar_queue", similar},
              {"queues_with_workers", comma_list(queues)},
              {"stopping", comma_list(stopping)}})};
-    if (const auto& errors = at.job().errors; !errors.empty() && !errors.back().queue.empty() &&
-                                              errors.back().queue != at.job().queue)
+    if (const auto& errors = at.job().errors;
+        !errors.empty() && !errors.back().queue.empty() && errors.back().queue != at.job().queue)
         reason.fix += fmt::format(
             " The job was moved here when it died in queue {}; to bring it back, run {}.",
-            errors.back().queue, at.command("redrive --from " + shell_word(at.job().queue), at.facts.id));
+            errors.back().queue,
+            at.command("redrive --from " + shell_word(at.job().queue), at.facts.id));
     if (!stopping.empty()) {
         reason.message = fmt::format("The workers of {} are shutting down.", at.queue_phrase());
         reason.fix = "Start new ones.";

@@ -407,7 +407,7 @@ void Settler::fill(
 // rejected it. The caller then takes two steps, which tell what is wrong.
 std::optional<std::vector<bool>> Settler::commit_with_records(
     std::span<const Item> items, const db::RunOptions& limits, SettlementBatch& batch) {
-    history::Writes records;
+    RecordWrites records;
     for (const auto& item : items) {
         const auto& queue = item.source->queue_;
         if (item.alone || !item.settlement.effects.empty() || list_statements_of(queue) == nullptr)
@@ -482,7 +482,7 @@ std::vector<bool> Settler::commit_with_effects(
     const auto work = [&](db::Transaction& transaction) {
         changed = change(transaction);
         EffectCalls effects;
-        history::Writes records;
+        RecordWrites records;
         for (std::size_t i = 0; i < items.size(); ++i) {
             if (!changed[i]) continue;
             effects.add(items[i].settlement.effects);

@@ -1,7 +1,7 @@
 // The SQL for FIFO groups that all dialects share.
 #include "core/storage/sql/claims/fifo.hpp"
 
-#include "features/unique/sql/unique_keys.hpp"
+#include "core/storage/sql/states/unique_slots.hpp"
 
 namespace rowq::detail::sql {
 

@@ -3,8 +3,10 @@
 
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/sql/claims/custom_sql.hpp"
-#include "features/unique/sql/unique_keys.hpp"
-#include "features/control/sql/cancel.hpp"
+#include "core/storage/sql/states/job_view.hpp"
+#include "core/storage/sql/states/unique_slots.hpp"
+
+#include <algorithm>
 
 namespace rowq::detail::sql {
 

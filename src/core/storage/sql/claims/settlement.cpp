@@ -200,4 +200,9 @@ SettlementPlan settlement_plan(const TableSql& t) {
     return plan;
 }
 
+Statement cancel_claimed(const TableSql& t, CancelEffect effect) {
+    const Sql attempt = effect == CancelEffect::mark_dead ? set_last_attempt(t) : Sql();
+    return t.statement(separated({cancel_change(t, effect), attempt}, ", ") + where_claimed_row(t));
+}
+
 } // namespace rowq::detail::sql

@@ -2,6 +2,7 @@
 // them; see postgres/settle_and_renew.hpp.
 #pragma once
 
+#include "core/storage/sql/states/state_changes.hpp"
 #include "core/storage/sql/table_sql.hpp"
 
 namespace rowq::detail::sql {
@@ -41,5 +42,8 @@ struct MovedColumns {
     std::string unchanged;
 };
 [[nodiscard]] MovedColumns moved_columns(const TableSql& t);
+
+// Ends a job without an outcome, as the settlement of the worker that holds it.
+[[nodiscard]] Statement cancel_claimed(const TableSql& t, CancelEffect effect);
 
 } // namespace rowq::detail::sql

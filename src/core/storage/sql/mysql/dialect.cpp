@@ -7,7 +7,6 @@
 #include "core/storage/sql/mysql/catalog.hpp"
 #include "core/storage/sql/mysql/claim_plan.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
-#include "operations/sql/create_table.hpp"
 #include "core/storage/sql/schema/recommended_indexes.hpp"
 #include "core/storage/sql/text.hpp"
 
@@ -242,9 +241,6 @@ public:
     std::vector<std::string> schema_warnings(
         const TableSpec& table, const Catalog& catalog) const override;
     std::string index_ddl(const TableSpec& table, const IndexParts& index) const override;
-    std::vector<std::string> init_ddl(const InitOptions& options) const override {
-        return mysql_create_table(*this, options, max_name);
-    }
 
 private:
     std::string_view name_;

@@ -9,7 +9,6 @@
 #include "core/storage/sql/postgres/partitions.hpp"
 #include "core/storage/sql/postgres/settle_and_renew.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
-#include "operations/sql/create_table.hpp"
 #include "core/storage/sql/text.hpp"
 
 #include <fmt/format.h>
@@ -398,9 +397,6 @@ public:
         return postgres_type_problems(table, catalog);
     }
     std::string index_ddl(const TableSpec& table, const IndexParts& index) const override;
-    std::vector<std::string> init_ddl(const InitOptions& options) const override {
-        return postgres_create_table(*this, options);
-    }
 };
 
 // Row locks are held by an idle transaction, advisory locks by an idle session. Older servers

@@ -1,6 +1,6 @@
 #include "core/storage/sql/push/insert.hpp"
 
-#include "features/unique/sql/unique_keys.hpp"
+#include "core/storage/sql/states/unique_slots.hpp"
 #include "core/storage/sql/table_sql.hpp"
 
 #include <rowq/error.hpp>

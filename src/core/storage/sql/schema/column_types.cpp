@@ -336,4 +336,9 @@ std::vector<std::string> mysql_type_warnings(
     return texts;
 }
 
+// A nullable column without a default changes only the catalog, so this is quick on any table.
+std::string add_kind_column_ddl(const Dialect& dialect, std::string_view table) {
+    return "ALTER TABLE " + dialect.quote_table(table) + " ADD COLUMN kind varchar(255)";
+}
+
 } // namespace rowq::detail::sql

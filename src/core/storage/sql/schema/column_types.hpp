@@ -2,6 +2,7 @@
 #pragma once
 
 #include "core/model/table/description.hpp"
+#include "core/storage/sql/dialect.hpp"
 #include "core/storage/sql/schema/catalog.hpp"
 
 #include <cstdint>
@@ -48,5 +49,7 @@ namespace rowq::detail::sql {
 // Returns a warning if the due_at column stores only whole seconds.
 [[nodiscard]] std::vector<std::string> mysql_type_warnings(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog);
+
+[[nodiscard]] std::string add_kind_column_ddl(const Dialect& dialect, std::string_view table);
 
 } // namespace rowq::detail::sql

@@ -4,7 +4,6 @@
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/sql/claims/settlement.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
-#include "operations/sql/create_table.hpp"
 #include "core/storage/sql/sqlite/claim_plan.hpp"
 #include "core/storage/sql/text.hpp"
 
@@ -189,9 +188,6 @@ public:
         return sqlite_type_problems(table, catalog);
     }
     std::string index_ddl(const TableSpec& table, const IndexParts& index) const override;
-    std::vector<std::string> init_ddl(const InitOptions& options) const override {
-        return sqlite_create_table(*this, options);
-    }
 };
 
 std::string Sqlite::index_ddl(const TableSpec& table, const IndexParts& index) const {

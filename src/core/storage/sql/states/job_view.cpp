@@ -3,6 +3,9 @@
 #include "core/model/lifecycle/failed_step.hpp"
 #include "core/storage/sql/claims/predicates.hpp"
 #include "core/storage/sql/schema/column_types.hpp"
+#include "core/storage/sql/states/unique_slots.hpp"
+
+#include <algorithm>
 
 namespace rowq::detail::sql {
 
@@ -349,6 +352,25 @@ std::string kind_of_job(const TableSql& t) {
 
 std::string queue_of_job(const TableSql& t) {
     return t.has(Role::queue) ? t.queue_name(t.table.column(Role::queue)) : "''";
+}
+
+bool shares_lock_keys(const TableSpec& table) {
+    return !table.lock_key().empty() && std::ranges::none_of(table.lock_key(), [&](auto& part) {
+        return part.is_column && part.text == table.column(Role::id);
+    });
+}
+
+// IS TRUE keeps this a lookup by id.
+Statement probe_claim(const TableSql& t) {
+    std::string value = "NULL";
+    if (t.uses(ClaimStrategy::advisory)) value = t.dialect.advisory_key_is_free(t);
+    if (value.empty()) value = t.lock_key();
+    const Sql due = conjunction(
+        {shares_lock_keys(t.table) ? in_state(t, RowState::due) : is_pending(t),
+         is_not_deferred(t)});
+    return t.statement(
+        "SELECT " + value + " FROM " + t.name +
+        where({t.equals(Role::id, Parameter::id), due.empty() ? due : "(" + due + ") IS TRUE"}));
 }
 
 } // namespace rowq::detail::sql

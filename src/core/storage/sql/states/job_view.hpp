@@ -64,7 +64,7 @@ struct JobView {
 // True of every job whose marker says that it has parents.
 [[nodiscard]] Sql may_have_parents(const TableSql& t);
 
-// "SELECT .. FROM ..", for control::read_stored_jobs().
+// "SELECT .. FROM ..", for transition::read_stored_jobs().
 // Unless `with_any_headers`, it selects marked_headers().
 [[nodiscard]] Sql select_stored_jobs(const JobView& view, bool with_any_headers = false);
 [[nodiscard]] Statement select_listed_jobs(const JobView& view, std::span<const Id> ids);
@@ -97,5 +97,13 @@ struct JobView {
 
 // An expression for a job's queue, or '' if the table has no queue column.
 [[nodiscard]] std::string queue_of_job(const TableSql& t);
+
+// Whether several jobs can have the same lock key, so that its lock does not tell which one runs.
+[[nodiscard]] bool shares_lock_keys(const TableSpec& table);
+
+// Returns a row if the job Parameter::id may be running without a lease: it is unfinished and, if
+// shares_lock_keys(), due by Parameter::now. On a server the value says whether the job's advisory
+// lock is free. On SQLite it is the lock key, or NULL.
+[[nodiscard]] Statement probe_claim(const TableSql& t);
 
 } // namespace rowq::detail::sql

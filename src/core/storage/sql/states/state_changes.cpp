@@ -1,7 +1,7 @@
 #include "core/storage/sql/states/state_changes.hpp"
 
 #include "core/storage/sql/claims/settlement.hpp"
-#include "features/unique/sql/unique_keys.hpp"
+#include "core/storage/sql/states/unique_slots.hpp"
 
 namespace rowq::detail::sql {
 

@@ -1,0 +1,65 @@
+#include "features/history/queue_shares.hpp"
+#include "features/history/run_records.hpp"
+
+#include <gtest/gtest.h>
+
+namespace rowq::detail::history { namespace {
+
+TEST(RunRecords, show_a_crash_only_if_the_attempt_is_not_accounted_for) {
+    using enum RunOutcome;
+    enum class Sign { none, expired_lease, never_failed };
+    const auto finds_crash = [](int attempt, Sign sign,
+                                const std::vector<std::pair<RunOutcome, int>>& newest_first) {
+        Content job;
+        job.attempt = attempt;
+        job.lease_expired = sign == Sign::expired_lease;
+        std::vector<sql::StoredRun> records;
+        for (const auto& [outcome, number] : newest_first)
+            records.push_back({{.attempt = number, .outcome = outcome}});
+        return has_unrecorded_crash(job, records, sign == Sign::never_failed);
+    };
+    EXPECT_TRUE(finds_crash(2, Sign::expired_lease, {}));
+    EXPECT_TRUE(finds_crash(2, Sign::expired_lease, {{interrupted, 1}}));
+    EXPECT_TRUE(finds_crash(2, Sign::expired_lease, {{redriven, 0}, {dead, 1}}));
+    EXPECT_FALSE(finds_crash(2, Sign::expired_lease, {{interrupted, 2}, {crashed, 1}}));
+    EXPECT_FALSE(finds_crash(2, Sign::expired_lease, {{lost, 1}}));
+    EXPECT_TRUE(finds_crash(2, Sign::never_failed, {{snoozed, 1}}));
+    EXPECT_TRUE(finds_crash(3, Sign::none, {{failed, 1}}));
+    EXPECT_FALSE(finds_crash(3, Sign::none, {{failed, 2}, {failed, 1}}));
+    EXPECT_FALSE(finds_crash(3, Sign::none, {})) << "its records may have been pruned";
+}
+
+TEST(RunRecords, of_the_largest_queues_shrink_to_a_common_size) {
+    history::QueueShares shares;
+    shares.bytes_of("quiet", true) = 20;
+    shares.bytes_of("busy", true) = 900;
+    shares.bytes_of("busy", false) = 10;
+    shares.bytes_of("failing", false) = 70;
+    shares.allot(100);
+    EXPECT_GE(shares.bytes_of("quiet", true), 20);
+    EXPECT_EQ(shares.bytes_of("busy", true), 30);
+    EXPECT_EQ(shares.bytes_of("failing", true), 0);
+    EXPECT_EQ(shares.bytes_of("failing", false), 40);
+    EXPECT_EQ(shares.bytes_of("new", true), 40);
+}
+
+TEST(RunRecords, ignore_settings_that_they_do_not_know) {
+    EXPECT_EQ(
+        history::decode_settings(R"({"log_bytes":7,"unknown":5})"),
+        HistorySettings{.log_bytes = 7});
+}
+
+TEST(RunRecords, keep_whole_lines_from_the_end_of_the_log) {
+    history::LogTail log(8);
+    for (int line = 100; line < 200; ++line) {
+        log.add(std::to_string(line));
+        if (line == 100) continue;
+        EXPECT_EQ(
+            log.text(), (line > 101 ? "...\n" : "") + std::to_string(line - 1) + "\n" +
+                            std::to_string(line) + "\n");
+    }
+    log.add("one long line\x1b");
+    EXPECT_EQ(log.text(), "...\ng line?\n");
+}
+
+}} // namespace rowq::detail::history

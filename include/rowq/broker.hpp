@@ -98,6 +98,7 @@ public:
     ///
     /// If off, it ignores pauses, limits and cancel requests, runs no schedules, and writes no
     /// heartbeats or counters, so Admin does not see it. The registration is checked either way.
+    /// With rowq::core, start() throws `invalid_config` if they exist, unless this is off.
     BrokerOptions& use_control_tables(bool on) {
         config_.use_control_tables = on;
         return *this;

@@ -7,7 +7,7 @@
 
 namespace rowq::detail::unique {
 
-// A job with rank 0, 1 or 2 of a unique key; see sql/push/unique_keys.hpp.
+// A job with rank 0, 1 or 2 of a unique key; see unique_slots.hpp.
 struct ExistingJob {
     Id id;
     std::string key = {};

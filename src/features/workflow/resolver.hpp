@@ -31,7 +31,7 @@ public:
         std::shared_ptr<Store> store, Callbacks callbacks);
 
     // Withdraws the stored death hooks of the kinds that this process handles without one; see
-    // control/death_hooks.hpp. Call before the services start. If that fails, each poll tries again.
+    // stored_hooks.hpp. Call before the services start. If that fails, each poll tries again.
     void withdraw_hooks_of(std::set<sql::HookedKind> kinds);
     [[nodiscard]] std::array<runtime::Service*, 2> services() { return {&resolving_, &pruning_}; }
 

@@ -95,7 +95,7 @@ TEST_P(Retention, is_refused_where_it_cannot_work) {
         one.sql({.where = "account = 'mine'"}).keep_done(1h);
     });
     refused(kept(), "100 years", [](Subscription one) { one.keep_done(-1s); });
-    refused(kept(), "rowq purge", [](Subscription one) {
+    refused(kept(), "rowq delete --queue", [](Subscription one) {
         one.max_attempts(1).dead_letter("dead").keep_dead(1h);
     });
 }

@@ -79,6 +79,10 @@ protected:
     std::optional<Table<void>> table;
     std::optional<Admin> admin;
 };
+using ErasingOnPostgres = Erasing;
+ROWQ_CASES(ErasingOnPostgres, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
 using ErasingBesideWorkers = Erasing;
 
 ROWQ_CASES(Erasing, cases_of(ClaimStrategy::lease));
@@ -137,8 +141,7 @@ TEST_P(Erasing, spares_another_job_that_has_had_the_id) {
     EXPECT_EQ(places_of(bob), places);
 }
 
-TEST_P(Erasing, spares_a_row_of_another_partition_that_has_the_same_id) {
-    if (!postgres()) GTEST_SKIP() << "the table is written for PostgreSQL";
+TEST_P(ErasingOnPostgres, spares_a_row_of_another_partition_that_has_the_same_id) {
     session().run(
         "CREATE TABLE parts (id bigint, queue text, payload text, locked_until timestamptz)"
         " PARTITION BY LIST (queue); CREATE TABLE part_a PARTITION OF parts FOR VALUES IN ('a');"

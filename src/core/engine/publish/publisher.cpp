@@ -195,6 +195,8 @@ void PublisherCore::Push::transact(const db::Database::Work& work, db::RunOption
 // The check reads through the broker, which a push on the application's connection does not need.
 void PublisherCore::Push::check_order() {
     if (state_.is_order_checked || to_.client != nullptr || to_.native) return;
+    if (handler_ != nullptr) // a transaction of another kind of database is refused first
+        handler_->run(db::library_of(database_->kind()), [](auto&) { return db::Results(); });
     preflight::check_order_on_citus(*database_, state_.table);
     state_.is_order_checked = true;
 }
@@ -370,8 +372,7 @@ void PublisherCore::wake() const {
 InsertStatement PublisherCore::insert_statement(
     const PushOptions& given, const JobType* type) const {
     const auto options = options_of({.type = type}, state_->with_own_queue(given), state_->table);
-    if (options.unique_key || options.keep_result || options.job_group || options.after_job_group ||
-        !options.after.empty() || options.expires)
+    if (options.unique_key || needs_effects(options))
         state_->reject(
             "one statement cannot push a job with a unique key, a result, parents, a job group or a deadline: push it through a ClientSession");
     const auto shape = state_->check(options, 1).columns.shape();

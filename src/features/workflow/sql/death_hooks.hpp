@@ -1,4 +1,4 @@
-// The statements on the control table of death hooks; see control/death_hooks.hpp.
+// The statements on the control table of death hooks; see stored_hooks.hpp.
 #pragma once
 
 #include "features/control/sql/control_tables.hpp"

@@ -171,8 +171,7 @@ TEST_P(DeadLetterMoves, leave_the_jobs_of_their_destination_alive) {
     const auto job = admin().explain(moved).job.value();
     EXPECT_EQ(job.state, JobState::due);
     EXPECT_EQ(job.errors.at(0).queue, "q");
-    EXPECT_NE(
-        admin().explain(moved).reasons.at(0).fix.find("redrive --from live"), std::string::npos);
+    EXPECT_NE(admin().explain(moved).reasons.at(0).fix.find(" --from live`"), std::string::npos);
     EXPECT_EQ(admin().redrive_from("live"), 1);
     EXPECT_EQ(admin().show(moved).value().job.queue, "q");
 }

@@ -143,7 +143,7 @@ TEST_P(Erasing, spares_another_job_that_has_had_the_id) {
 
 TEST_P(ErasingOnPostgres, spares_a_row_of_another_partition_that_has_the_same_id) {
     session().run(
-        "CREATE TABLE parts (id bigint, queue text, payload text, locked_until timestamptz)"
+        "CREATE TABLE parts (id bigint NOT NULL, queue text NOT NULL, payload text, locked_until timestamptz)"
         " PARTITION BY LIST (queue); CREATE TABLE part_a PARTITION OF parts FOR VALUES IN ('a');"
         " CREATE TABLE part_b PARTITION OF parts DEFAULT;"
         " INSERT INTO parts VALUES (1, 'a', '" +

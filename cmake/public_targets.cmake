@@ -48,8 +48,8 @@ if(BUILD_SHARED_LIBS)
 endif()
 foreach(name ${rowq_libraries})
     set(target ${rowq_public_${name}})
-    # The two libraries define the same functions. CMake refuses a target that links both, even indirectly,
-    # because they disagree on this property.
+    # The two libraries define the same functions. CMake refuses a target that links both, because they
+    # disagree on this property. It does not look at the PRIVATE dependencies of another library.
     set_target_properties(${target} PROPERTIES
         COMPATIBLE_INTERFACE_STRING LINK_ONLY_ONE_OF_ROWQ_AND_CORE
         INTERFACE_LINK_ONLY_ONE_OF_ROWQ_AND_CORE rowq::${name})

@@ -1,4 +1,5 @@
 // A program that links only rowq::core must not run or push jobs as if it had the features that it asks for.
+#include "core/model/lifecycle/encoding.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/json.hpp>
@@ -73,6 +74,23 @@ TEST_P(CoreAlone, refuses_the_options_of_a_push_that_need_a_feature) {
     expect_refusal(push({.expires = 1h}), "a deadline");
     EXPECT_EQ(count(), 0);
     EXPECT_FALSE(push({}));
+}
+
+TEST_P(CoreAlone, leaves_the_job_of_a_workflow_to_other_workers) {
+    detail::lifecycle::Marker marker;
+    marker.has_parents = true;
+    marker.table = "jobs";
+    add({.id = 1, .headers = marker.added_to("{}")});
+    add({.id = 2});
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", handler);
+    broker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
+    ASSERT_TRUE(eventually_reported(Event::Type::error));
+    broker.stop();
+    EXPECT_NE(recorder->troubles().find("link rowq::rowq"), std::string::npos);
+    EXPECT_EQ(runs, 1);
+    EXPECT_EQ(count("id = 1 AND attempt = 1 AND locked_until IS NULL"), 1);
 }
 
 TEST_P(CoreAlone, starts_beside_the_control_tables_only_if_told_to_ignore_them) {

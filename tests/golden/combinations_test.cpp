@@ -13,16 +13,16 @@ TEST(Combinations, the_page_lists_every_rule) {
     using detail::preflight::Rule;
     std::string needs, exclusions;
     std::map<std::string_view, std::string> sections{
-        {detail::preflight::feature::distributed_schema.name, ""},
-        {detail::preflight::feature::several_writers.name, ""}};
-    for (const auto& [feature, kind, other, reason, hint, only_on] : detail::preflight::rules()) {
+        {detail::preflight::trait::distributed_schema.name, ""},
+        {detail::preflight::trait::several_writers.name, ""}};
+    for (const auto& [trait, kind, other, reason, hint, only_on] : detail::preflight::rules()) {
         if (kind == Rule::Kind::needs)
-            needs += fmt::format("| {} | {} |\n", feature.name, other.name);
+            needs += fmt::format("| {} | {} |\n", trait.name, other.name);
         else if (sections.contains(other.name))
-            sections[other.name] += fmt::format("| {} | {} | {} |\n", feature.name, reason, hint);
+            sections[other.name] += fmt::format("| {} | {} | {} |\n", trait.name, reason, hint);
         else
             exclusions += fmt::format(
-                "| {} | {}{}{} | {} | {} |\n", feature.name, other.name,
+                "| {} | {}{}{} | {} | {} |\n", trait.name, other.name,
                 only_on.name.empty() ? "" : ", on ", only_on.name, reason, hint);
     }
     std::string page = R"(# Combining features

@@ -1,10 +1,10 @@
 // Inserts the jobs of schedules into a job table, and finds out whether they have finished.
 #pragma once
 
-#include "core/engine/publish/push_target.hpp"
 #include "core/storage/db/database.hpp"
 #include "core/storage/sql/schema/catalog.hpp"
 #include "features/cron/due_runs.hpp"
+#include "features/cron/push_target.hpp"
 #include "features/workflow/push.hpp"
 
 #include <rowq/schedule.hpp>

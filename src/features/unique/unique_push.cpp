@@ -86,9 +86,9 @@ private:
 };
 
 PushResults UniquePush::execute() {
-    preflight::Features features;
-    if (!keeps_) features.push_back(preflight::feature_of(table_.table.strategy()));
-    if (policy_ == OnConflict::follow) features.push_back(preflight::feature::unique_follow);
+    preflight::Traits features;
+    if (!keeps_) features.push_back(preflight::trait_of(table_.table.strategy()));
+    if (policy_ == OnConflict::follow) features.push_back(preflight::trait::unique_follow);
     preflight::throw_errors(preflight::check_topology({.cluster = database_.cluster()}, features));
 
     if (const auto result = try_single_insert()) return {{result->id}, {result->outcome}};

@@ -1,7 +1,7 @@
 // Applies a conflict policy to the jobs of one push. See unique_slots.hpp for the ranks.
 #pragma once
 
-#include "core/engine/publish/inserts.hpp"
+#include "core/engine/publish/push_hooks.hpp"
 #include "features/unique/sql/unique_keys.hpp"
 
 #include <atomic>

@@ -52,7 +52,7 @@ void check_distributed_schema(
         .table = table, .queue = queue, .options = defaults, .lease = {}};
     preflight::throw_errors(preflight::check_topology(
         {.citus = preflight::CitusTable{.in_distributed_schema = true}},
-        preflight::features_of(worker, database.kind())));
+        preflight::traits_of(worker, database.kind())));
     if (has_trigger)
         throw Error(
             ErrorCode::invalid_config,

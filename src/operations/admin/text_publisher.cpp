@@ -1,5 +1,5 @@
 // Implements rowq::TextPublisher, which fits a push to the table's real columns.
-#include "core/engine/publish/push_target.hpp"
+#include "features/cron/push_target.hpp"
 #include "operations/admin/source.hpp"
 
 #include <rowq/internal/text_publisher.hpp>

@@ -27,7 +27,7 @@ protected:
             .queue = queue,
             .options = options,
             .lease = std::chrono::seconds(30)};
-        return check_topology({.cluster = cluster}, features_of(request, detail::db::Kind::mysql));
+        return check_topology({.cluster = cluster}, traits_of(request, detail::db::Kind::mysql));
     }
     [[nodiscard]] Names allowed(detail::db::Cluster cluster) const {
         Names names;
@@ -66,7 +66,7 @@ TEST_F(TopologyRules, citus_allows_leases_in_a_distributed_schema) {
             .lease = std::chrono::seconds(30)};
         const auto findings = check_topology(
             {.citus = detail::preflight::CitusTable{in_distributed_schema, true}},
-            features_of(request, detail::db::Kind::postgres));
+            traits_of(request, detail::db::Kind::postgres));
         return findings.empty() ? "" : findings.front().hint;
     };
     EXPECT_EQ(refusal(leased), "");

@@ -14,7 +14,6 @@
 
 #include <rowq/broker.hpp>
 
-#include <algorithm>
 #include <atomic>
 #include <deque>
 #include <list>
@@ -93,8 +92,12 @@ public:
     }
     template <class F>
     [[nodiscard]] F& feature() const {
-        const auto is_it = [](const auto& one) { return dynamic_cast<F*>(one.get()) != nullptr; };
-        return static_cast<F&>(**std::ranges::find_if(features_, is_it)); // it must be installed
+        for (const auto& one : features_) {
+            if (auto* found = dynamic_cast<F*>(one.get())) return *found;
+        }
+        throw Error(
+            ErrorCode::invalid_config,
+            "the program links both rowq::core and rowq::rowq: link only the second");
     }
 
     // For the features.
@@ -153,7 +156,7 @@ private:
     std::atomic<std::size_t> connections_ = 0; // that running jobs can hold
     std::atomic<runtime::Time> next_full_server_warning_{};
     std::mutex stop_mutex_; // makes a concurrent stop() wait until shutdown is complete
-    std::mutex mutex_;      // guards the members below
+    std::mutex mutex_;      // guards changes of the members below
     std::atomic<State> state_ = State::starting; // health() reads it without the mutex
     std::atomic<bool> started_{false};           // consumers_ is complete
     std::deque<consume::SubscriptionConfig> subscriptions_;

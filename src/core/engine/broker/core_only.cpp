@@ -2,6 +2,8 @@
 // expressed without a function that the linker would miss. It is not part of rowq::rowq.
 #include "core/engine/broker/broker_core.hpp"
 #include "core/engine/preflight/registration_check.hpp"
+#include "core/model/lifecycle/encoding.hpp"
+#include "core/storage/sql/text.hpp"
 
 #include <fmt/format.h>
 
@@ -27,6 +29,21 @@ public:
     }
 };
 
+// Keeps a job from running whose row has the mark of a workflow. Settling it as a plain job would ignore its
+// deadline, and the jobs that depend on it would take it for deleted.
+class MarkedJob final : public consume::Attachment {
+public:
+    void prepare() override {
+        refuse_if(true, "a job with a result, parents, a job group, steps or a deadline");
+    }
+    std::exception_ptr halted_by() const noexcept override { return nullptr; }
+    void close(bool) noexcept override {}
+    bool after_open_call(std::function<void()>) override { return false; }
+    bool is_overdue() const override { return false; }
+    void add_effects(const consume::Decision&, claim::Effects&) noexcept override {}
+    void committed(const consume::Decision&) noexcept override {}
+};
+
 class Refusals final : public Feature {
 public:
     explicit Refusals(BrokerCore& core) : core_(core) {}
@@ -37,18 +54,29 @@ public:
         refuse_if(config.options->fair, "fair()");
         refuse_if(config.policies.has_deadlines(), "the option expires");
         refuse_if(std::ranges::any_of(config.handler.kinds, has_hook), "on_death()");
+        config.attach = [table = sql::lower(config.table.relation())](Content& job, bool) {
+            const auto marker = lifecycle::Marker::take_from(job.headers);
+            const bool is_marked = marker && !marker->within(table).is_empty();
+            return is_marked ? std::make_shared<MarkedJob>() : nullptr;
+        };
     }
 
-    void check(const Consumers&) override {
-        if (!core_.options().use_control_tables) return;
+    void check(const Consumers& consumers) override {
         for (const auto& [table, poll] : core_.polls()) {
-            if (!has_control_tables(table)) continue;
+            if (!core_.options().use_control_tables || !has_control_tables(table)) continue;
             throw Error(
                 ErrorCode::invalid_config,
                 "the table's schema has rowq's control tables, whose pauses, limits and cancel "
                 "requests rowq::core would ignore: link rowq::rowq instead, or accept that with "
                 "BrokerOptions::use_control_tables(false)")
                 .at(table, "");
+        }
+        // The description of a standard table has gained the unique key from the catalog.
+        for (const auto& consumer : consumers) {
+            if (!consumer->config().table.has(Role::unique_key)) continue;
+            consumer->reporter().warn(
+                "rowq::core passes no unique key on to a deferred job: if this queue has unique "
+                "jobs, also run a worker that links rowq::rowq");
         }
     }
 
@@ -59,7 +87,7 @@ public:
             for (const auto& settings : all)
                 refuse_if(
                     needs_effects(settings.options),
-                    "jobs with a result, parents, a job group or a deadline");
+                    "a job with a result, parents, a job group or a deadline");
             return nullptr;
         };
     }

@@ -10,7 +10,7 @@ TopologyGuard::TopologyGuard(
       pool_(database.pool()),
       table_(request.table),
       dead_letter_table_(preflight::dead_letter_table(request)),
-      features_(preflight::features_of(request, database.kind())),
+      traits_(preflight::traits_of(request, database.kind())),
       is_in_citus_(checked.citus.has_value()),
       accepted_cluster_(checked.cluster.kind),
       accepted_losses_(lost_connections()) {}
@@ -44,7 +44,7 @@ void TopologyGuard::after_claim() const {
 }
 
 void TopologyGuard::require(const preflight::Topology& topology) const {
-    auto refusals = preflight::check_topology(topology, features_);
+    auto refusals = preflight::check_topology(topology, traits_);
     if (refusals.empty()) return;
     refusals.front().message.insert(0, "claims have stopped after a change of the database: ");
     preflight::throw_errors(std::move(refusals));

@@ -37,7 +37,7 @@ private:
     const db::Pool* const pool_;
     const TableSpec table_;
     const std::string dead_letter_table_;
-    const preflight::Features features_;
+    const preflight::Traits traits_;
     const bool is_in_citus_; // the claims were planned for that
     std::mutex mutex_;       // lets one worker check for all
     // The state at the last check that passed.

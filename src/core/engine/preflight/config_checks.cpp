@@ -26,7 +26,7 @@ std::string dead_letter_table(const Request& request) {
 Findings check_options(const Request& request, db::Kind kind) {
     const auto& options = request.options;
     const auto& table = request.table;
-    Findings findings = check_rules(features_of(request, kind));
+    Findings findings = check_rules(traits_of(request, kind));
     const auto reject = [&](std::string_view message, std::string_view hint = {}) {
         findings.push_back({ErrorCode::invalid_config, std::string(message), std::string(hint)});
     };
@@ -60,9 +60,9 @@ Findings check_options(const Request& request, db::Kind kind) {
 }
 
 Findings check_server(const Request& request, const db::Server& server) {
-    auto features = features_of(request, server.kind);
-    if (server.shares_sessions) features.push_back(feature::transaction_pooler);
-    Findings findings = check_rules(features);
+    auto traits = traits_of(request, server.kind);
+    if (server.shares_sessions) traits.push_back(trait::transaction_pooler);
+    Findings findings = check_rules(traits);
     // Use the kind that the server reports, because a mysql:// URL may also lead to MariaDB.
     const auto& dialect = sql::dialect_for(server.kind);
     const auto oldest = dialect.min_server_version();

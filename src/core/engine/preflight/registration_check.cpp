@@ -132,7 +132,7 @@ void check_order_on_citus(db::Database& database, const TableSpec& table) {
             {.cause = ErrorCause::permission_denied})
             .at(table.name(), "");
     if (!has_groups(table.ordering()) && !(registered && registered->order)) return;
-    using namespace feature;
+    using namespace trait;
     throw_errors(check_rules({ordered_table, data_node}));
 }
 

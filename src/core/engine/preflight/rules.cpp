@@ -7,7 +7,7 @@
 
 namespace rowq::detail::preflight {
 
-namespace feature { namespace {
+namespace trait { namespace {
 
 template <ClaimStrategy strategy>
 bool claims_by(const Request& r) {
@@ -20,66 +20,65 @@ bool customizes(const Request& r) {
 FifoOrder order_of(const Request& r) { return fifo_order_of(r.table.ordering()); }
 bool is_ordered(const Request& r) { return has_groups(r.table.ordering()); }
 
-constexpr Feature lease{"the lease strategy", claims_by<ClaimStrategy::lease>};
-constexpr Feature row_lock{"the row-lock strategy", claims_by<ClaimStrategy::row_lock>};
-constexpr Feature advisory{"the advisory strategy", claims_by<ClaimStrategy::advisory>};
+constexpr Trait lease{"the lease strategy", claims_by<ClaimStrategy::lease>};
+constexpr Trait row_lock{"the row-lock strategy", claims_by<ClaimStrategy::row_lock>};
+constexpr Trait advisory{"the advisory strategy", claims_by<ClaimStrategy::advisory>};
 
-constexpr Feature queues{"a queue column", [](auto& r) { return r.table.has(Role::queue); }};
-constexpr Feature keys{"a partition key column", [](auto& r) { return r.table.keyed(); }};
-constexpr Feature null_queue{"null_queue", [](auto& r) { return !r.table.null_queue().empty(); }};
-constexpr Feature row_json{"row_json", [](auto& r) { return r.table.row_json(); }};
-constexpr Feature done_state{"a done state", [](auto& r) { return r.table.keeps_done_jobs(); }};
-constexpr Feature dead_state{"a dead state", [](auto& r) { return r.table.has_dead_state(); }};
+constexpr Trait queues{"a queue column", [](auto& r) { return r.table.has(Role::queue); }};
+constexpr Trait keys{"a partition key column", [](auto& r) { return r.table.keyed(); }};
+constexpr Trait null_queue{"null_queue", [](auto& r) { return !r.table.null_queue().empty(); }};
+constexpr Trait row_json{"row_json", [](auto& r) { return r.table.row_json(); }};
+constexpr Trait done_state{"a done state", [](auto& r) { return r.table.keeps_done_jobs(); }};
+constexpr Trait dead_state{"a dead state", [](auto& r) { return r.table.has_dead_state(); }};
 
-constexpr Feature ordering{"order across processes", is_ordered};
-constexpr Feature fifo{"order by queue", [](auto& r) { return r.table.fifo(); }};
-constexpr Feature by_key{"order by key", [](auto& r) { return orders_by_key(r.table.ordering()); }};
-constexpr Feature every_queue{"all_queues", [](auto& r) { return r.table.all_fifo_groups(); }};
-constexpr Feature fair{"fair", [](auto& r) { return r.options.fair; }};
-constexpr Feature weights{"a key's weight", [](auto& r) { return !r.options.weights.empty(); }};
-constexpr Feature strict{"strict order", [](auto& r) { return order_of(r) != FifoOrder::relaxed; }};
-constexpr Feature dead_head_blocks{
+constexpr Trait ordering{"order across processes", is_ordered};
+constexpr Trait fifo{"order by queue", [](auto& r) { return r.table.fifo(); }};
+constexpr Trait by_key{"order by key", [](auto& r) { return orders_by_key(r.table.ordering()); }};
+constexpr Trait every_queue{"all_queues", [](auto& r) { return r.table.all_fifo_groups(); }};
+constexpr Trait fair{"fair", [](auto& r) { return r.options.fair; }};
+constexpr Trait weights{"a key's weight", [](auto& r) { return !r.options.weights.empty(); }};
+constexpr Trait strict{"strict order", [](auto& r) { return order_of(r) != FifoOrder::relaxed; }};
+constexpr Trait dead_head_blocks{
     "the order key or queue", [](auto& r) { return order_of(r) == FifoOrder::strict; }};
-constexpr Feature by_due_time{
+constexpr Trait by_due_time{
     "order_by on the due_at column", [](auto& r) { return r.table.declares_order_by_due_time(); }};
-constexpr Feature ordered_row_locks{"ordered delivery with row locks", [](auto& r) {
-                                        return is_ordered(r) && row_lock.is_used_by(r);
-                                    }};
+constexpr Trait ordered_row_locks{"ordered delivery with row locks", [](auto& r) {
+                                      return is_ordered(r) && row_lock.is_used_by(r);
+                                  }};
 
-constexpr Feature isolation{"an isolation level other than read_committed", [](auto& r) {
-                                return r.table.isolation() &&
-                                       r.table.isolation() != Isolation::read_committed;
-                            }};
-constexpr Feature serializable{"the isolation level serializable", [](auto& r) {
-                                   return r.table.isolation() == Isolation::serializable;
-                               }};
+constexpr Trait isolation{"an isolation level other than read_committed", [](auto& r) {
+                              return r.table.isolation() &&
+                                     r.table.isolation() != Isolation::read_committed;
+                          }};
+constexpr Trait serializable{"the isolation level serializable", [](auto& r) {
+                                 return r.table.isolation() == Isolation::serializable;
+                             }};
 
-constexpr Feature batches{"a batch handler", [](auto& r) { return r.batches; }};
-constexpr Feature batch_size{"batch", [](auto& r) { return r.options.batch.has_value(); }};
-constexpr Feature batch_wait{
-    "batch_wait", [](auto& r) { return r.options.batch_wait.count() > 0; }};
-constexpr Feature batch_tx{"a batch handler's Tx", [](auto& r) { return r.batches && r.writes; }};
-constexpr Feature leased_tx{
+constexpr Trait batches{"a batch handler", [](auto& r) { return r.batches; }};
+constexpr Trait batch_size{"batch", [](auto& r) { return r.options.batch.has_value(); }};
+constexpr Trait batch_wait{"batch_wait", [](auto& r) { return r.options.batch_wait.count() > 0; }};
+constexpr Trait batch_tx{"a batch handler's Tx", [](auto& r) { return r.batches && r.writes; }};
+constexpr Trait leased_tx{
     "a handler's Tx with leases", [](auto& r) { return r.writes && lease.is_used_by(r); }};
 
-constexpr Feature attempts{"max_attempts", [](auto& r) { return r.table.attempt_limits().any(); }};
-constexpr Feature moves_dead{"dead_letter", [](auto& r) { return !r.options.dead_letter.empty(); }};
-constexpr Feature jobs_can_die{"a dead state or a dead letter destination", [](auto& r) {
-                                   return dead_state.is_used_by(r) || moves_dead.is_used_by(r);
+constexpr Trait attempts{"max_attempts", [](auto& r) { return r.table.attempt_limits().any(); }};
+constexpr Trait moves_dead{"dead_letter", [](auto& r) { return !r.options.dead_letter.empty(); }};
+constexpr Trait jobs_can_die{"a dead state or a dead letter destination", [](auto& r) {
+                                 return dead_state.is_used_by(r) || moves_dead.is_used_by(r);
+                             }};
+constexpr Trait dies_undecoded{"on_decode_error(dead_letter())", [](auto& r) {
+                                   return r.options.on_decode_error == dead_letter();
                                }};
-constexpr Feature dies_undecoded{"on_decode_error(dead_letter())", [](auto& r) {
-                                     return r.options.on_decode_error == dead_letter();
-                                 }};
-constexpr Feature keep_done{"keep_done", [](auto& r) { return r.options.keep_done.has_value(); }};
-constexpr Feature keep_dead{"keep_dead", [](auto& r) { return r.options.keep_dead.has_value(); }};
-constexpr Feature retention{
+constexpr Trait keep_done{"keep_done", [](auto& r) { return r.options.keep_done.has_value(); }};
+constexpr Trait keep_dead{"keep_dead", [](auto& r) { return r.options.keep_dead.has_value(); }};
+constexpr Trait retention{
     "keep_done or keep_dead", [](auto& r) { return r.options.keep_done || r.options.keep_dead; }};
 
-constexpr Feature custom_where{"a custom where", customizes<&CustomSql::where>};
-constexpr Feature custom_claim{"a custom claim query", customizes<&CustomSql::claim>};
-constexpr Feature custom_fetch{"a custom fetch query", customizes<&CustomSql::fetch>};
-constexpr Feature custom_lock{"a custom lock statement", customizes<&CustomSql::lock>};
-constexpr Feature custom_renew{"a custom renew statement", customizes<&CustomSql::renew>};
+constexpr Trait custom_where{"a custom where", customizes<&CustomSql::where>};
+constexpr Trait custom_claim{"a custom claim query", customizes<&CustomSql::claim>};
+constexpr Trait custom_fetch{"a custom fetch query", customizes<&CustomSql::fetch>};
+constexpr Trait custom_lock{"a custom lock statement", customizes<&CustomSql::lock>};
+constexpr Trait custom_renew{"a custom renew statement", customizes<&CustomSql::renew>};
 
 constexpr std::string_view use_leases = "use the lease strategy";
 constexpr std::string_view use_filter = "use where and order_by instead";
@@ -144,7 +143,7 @@ constexpr auto all_rules = std::to_array<Rule>({
      "each node draws ids from its own range, so jobs would not run in the order of their pushes",
      "connect to the coordinator"},
 
-    // With several writers, a feature is safe if any two operations that must exclude each other
+    // With several writers, a trait is safe if any two operations that must exclude each other
     // change the same row, because certification then rejects one of them. A lock is not enough.
     {row_lock, excludes, several_writers, "each node has its own row locks", use_leases},
     {advisory, excludes, several_writers, "each node has its own advisory locks", use_leases},
@@ -158,29 +157,29 @@ constexpr auto all_rules = std::to_array<Rule>({
      "use the policy replace or keep"},
 });
 
-}} // namespace feature
+}} // namespace trait
 
-std::span<const Rule> rules() noexcept { return feature::all_rules; }
+std::span<const Rule> rules() noexcept { return trait::all_rules; }
 
-Feature feature_of(ClaimStrategy strategy) noexcept {
-    if (strategy == ClaimStrategy::lease) return feature::lease;
-    return strategy == ClaimStrategy::row_lock ? feature::row_lock : feature::advisory;
+Trait trait_of(ClaimStrategy strategy) noexcept {
+    if (strategy == ClaimStrategy::lease) return trait::lease;
+    return strategy == ClaimStrategy::row_lock ? trait::row_lock : trait::advisory;
 }
 
-Features features_of(const Request& request, db::Kind kind) {
-    Features used;
-    if (kind != db::Kind::sqlite) used.push_back(feature::server);
-    if (kind == db::Kind::postgres) used.push_back(feature::postgres);
+Traits traits_of(const Request& request, db::Kind kind) {
+    Traits used;
+    if (kind != db::Kind::sqlite) used.push_back(trait::server);
+    if (kind == db::Kind::postgres) used.push_back(trait::postgres);
     for (const Rule& rule : rules()) {
-        for (const Feature& one : {rule.feature, rule.other}) {
+        for (const Trait& one : {rule.trait, rule.other}) {
             if (one.is_used_by != nullptr && one.is_used_by(request)) used.push_back(one);
         }
     }
     return used;
 }
 
-Findings check_rules(const Features& features) {
-    const auto has = [&](const Feature& one) { return std::ranges::count(features, one) > 0; };
+Findings check_rules(const Traits& traits) {
+    const auto has = [&](const Trait& one) { return std::ranges::count(traits, one) > 0; };
     Findings findings;
     for (const auto& [subject, kind, other, reason, hint, only_on] : rules()) {
         const bool excludes = kind == Rule::Kind::excludes;

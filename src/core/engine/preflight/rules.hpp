@@ -1,4 +1,4 @@
-// Which features exclude or need each other. The startup checks and docs/reference/combinations.md
+// Which traits exclude or need each other. The startup checks and docs/reference/combinations.md
 // both come from this one table. Add a rule only for a combination that cannot be made safe.
 #pragma once
 
@@ -12,43 +12,43 @@
 namespace rowq::detail::preflight {
 
 // A property of a subscription, of its table's description or of its server.
-struct Feature {
+struct Trait {
     std::string_view name;
-    // Null if the request alone does not tell, so that the caller has to add the feature.
+    // Null if the request alone does not tell, so that the caller has to add the trait.
     bool (*is_used_by)(const Request&) = nullptr;
 
-    bool operator==(const Feature& other) const noexcept { return name == other.name; }
+    bool operator==(const Trait& other) const noexcept { return name == other.name; }
 };
-using Features = std::vector<Feature>;
+using Traits = std::vector<Trait>;
 
-namespace feature {
-inline constexpr Feature postgres{"PostgreSQL"};
-inline constexpr Feature server{"a database server"};
-inline constexpr Feature transaction_pooler{"a transaction-pooling proxy"};
-inline constexpr Feature distributed_schema{"a distributed schema of Citus"};
-inline constexpr Feature data_node{"a connection to a data node of Citus"};
-inline constexpr Feature ordered_table{"a table with an order"};
-inline constexpr Feature several_writers{"a cluster with several writers"};
-inline constexpr Feature unique_follow{"the conflict policy follow"};
-} // namespace feature
+namespace trait {
+inline constexpr Trait postgres{"PostgreSQL"};
+inline constexpr Trait server{"a database server"};
+inline constexpr Trait transaction_pooler{"a transaction-pooling proxy"};
+inline constexpr Trait distributed_schema{"a distributed schema of Citus"};
+inline constexpr Trait data_node{"a connection to a data node of Citus"};
+inline constexpr Trait ordered_table{"a table with an order"};
+inline constexpr Trait several_writers{"a cluster with several writers"};
+inline constexpr Trait unique_follow{"the conflict policy follow"};
+} // namespace trait
 
 struct Rule {
     enum class Kind : std::uint8_t { excludes, needs };
 
-    Feature feature;
+    Trait trait;
     Kind kind;
-    Feature other;
+    Trait other;
     std::string_view reason; // follows "because"; empty if it is obvious
     std::string_view hint;
-    Feature only_on = {}; // no name: the rule applies on every database
+    Trait only_on = {}; // no name: the rule applies on every database
 };
 
 [[nodiscard]] std::span<const Rule> rules() noexcept;
 
-[[nodiscard]] Feature feature_of(ClaimStrategy strategy) noexcept;
-[[nodiscard]] Features features_of(const Request& request, db::Kind kind);
+[[nodiscard]] Trait trait_of(ClaimStrategy strategy) noexcept;
+[[nodiscard]] Traits traits_of(const Request& request, db::Kind kind);
 
-// Returns an `invalid_config` error for each rule that these features break.
-[[nodiscard]] Findings check_rules(const Features& features);
+// Returns an `invalid_config` error for each rule that these traits break.
+[[nodiscard]] Findings check_rules(const Traits& traits);
 
 } // namespace rowq::detail::preflight

@@ -120,14 +120,14 @@ db::Result StartupChecks::read(const std::optional<sql::Statement>& statement) c
 void StartupChecks::check_server_and_cluster() {
     const auto server = database_.server();
     findings_ =
-        check_topology({.cluster = database_.cluster()}, features_of(request_, database_.kind()));
+        check_topology({.cluster = database_.cluster()}, traits_of(request_, database_.kind()));
     if (findings_.empty()) findings_ = check_server(request_, server);
 }
 
 // check_statements() reports a dead-letter table whose schema is inaccessible.
 void StartupChecks::check_table_topology() try {
     topology_ = read_topology(database_, request_.table, dead_letter_table(request_));
-    findings_ = check_topology(topology_, features_of(request_, database_.kind()));
+    findings_ = check_topology(topology_, traits_of(request_, database_.kind()));
 } catch (const Error& error) {
     if (error.cause() != ErrorCause::permission_denied) throw;
 }

@@ -16,7 +16,7 @@ namespace rowq::detail::preflight {
 
 namespace {
 
-Findings check_citus_table(const CitusTable& table, Features features) {
+Findings check_citus_table(const CitusTable& table, Traits traits) {
     if (!table.in_distributed_schema)
         return {
             {ErrorCode::invalid_config,
@@ -24,8 +24,8 @@ Findings check_citus_table(const CitusTable& table, Features features) {
              "control tables can lie on different nodes",
              "take the table out of Citus with undistribute_table(); to spread your queues, keep each "
              "job table in a schema of its own, and pass that to citus_schema_distribute()"}};
-    features.push_back(feature::distributed_schema);
-    return check_rules(features);
+    traits.push_back(trait::distributed_schema);
+    return check_rules(traits);
 }
 
 std::string_view single_writer_advice(db::WriteRouting routing) {
@@ -35,15 +35,15 @@ std::string_view single_writer_advice(db::WriteRouting routing) {
     return "send all writes to one node and add single_writer=true to the connection URL";
 }
 
-Findings check_cluster_features(const db::Cluster& cluster, Features features) {
+Findings check_cluster_traits(const db::Cluster& cluster, Traits traits) {
     if (cluster.kind == db::ClusterKind::tidb)
         return {
             {ErrorCode::invalid_config,
              "TiDB is not supported, because it can accept SKIP LOCKED without locking the rows",
              "keep the job table on PostgreSQL, MySQL, MariaDB or SQLite"}};
     if (!cluster.several_writers()) return {};
-    features.push_back(feature::several_writers);
-    auto findings = check_rules(features);
+    traits.push_back(trait::several_writers);
+    auto findings = check_rules(traits);
     for (auto& finding : findings) {
         finding.message.insert(
             0, fmt::format("the server is part of {}, and ", cluster_name(cluster.kind)));
@@ -76,9 +76,9 @@ std::string_view cluster_name(db::ClusterKind kind) noexcept {
     return "a single server";
 }
 
-Findings check_topology(const Topology& topology, const Features& features) {
-    Findings findings = check_cluster_features(topology.cluster, features);
-    if (topology.citus) findings = check_citus_table(*topology.citus, features);
+Findings check_topology(const Topology& topology, const Traits& traits) {
+    Findings findings = check_cluster_traits(topology.cluster, traits);
+    if (topology.citus) findings = check_citus_table(*topology.citus, traits);
     if (!topology.foreign_tables.empty())
         findings.push_back(
             {ErrorCode::invalid_config,

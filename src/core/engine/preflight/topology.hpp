@@ -41,9 +41,9 @@ struct Topology {
 // For messages: "a Galera cluster".
 [[nodiscard]] std::string_view cluster_name(db::ClusterKind kind) noexcept;
 
-// Returns an `invalid_config` error for each reason not to use these features there. Its hint says
+// Returns an `invalid_config` error for each reason not to use these traits there. Its hint says
 // what does work.
-[[nodiscard]] Findings check_topology(const Topology& topology, const Features& features);
+[[nodiscard]] Findings check_topology(const Topology& topology, const Traits& traits);
 
 // Says why jobs that move from `queue` to the queue `destination` might not leave it: the queue
 // column treats the names as equal, or is too short for the second. Empty if they do leave it.

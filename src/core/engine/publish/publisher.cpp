@@ -374,7 +374,7 @@ InsertStatement PublisherCore::insert_statement(
     const auto options = options_of({.type = type}, state_->with_own_queue(given), state_->table);
     if (options.unique_key || needs_effects(options))
         state_->reject(
-            "one statement cannot push a job with a unique key, a result, parents, a job group or a deadline: push it through a ClientSession");
+            "one statement cannot push a job with a unique key, a result, parents, a job group, run_anyway or a deadline: push it through a ClientSession");
     const auto shape = state_->check(options, 1).columns.shape();
     const auto& dialect = sql::dialect_for(state_->open()->kind());
     InsertStatement text{

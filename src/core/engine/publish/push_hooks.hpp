@@ -60,7 +60,8 @@ public:
         std::span<const std::string> keys) = 0;
 };
 
-// What the features add to one publisher; see broker::Feature. They may outlive the broker.
+// What the features add to one publisher; see broker::Feature. They may outlive the broker. Both libraries set
+// `effects` and `keyed`, if only to refuse.
 struct PushHooks {
     PushEffects::Source effects = {};
     transition::TransitionEffects transition_effects = {};

@@ -10,7 +10,7 @@ namespace rowq::detail::transition {
 
 ClaimGuard::ClaimGuard(db::Database& database, const sql::TableSql& table)
     : refusals_(preflight::check_topology(
-          {.cluster = database.cluster()}, {preflight::feature_of(table.table.strategy())})),
+          {.cluster = database.cluster()}, {preflight::trait_of(table.table.strategy())})),
       timeline_(database.timeline()),
       file_locks_(database.file_locks()),
       by_key_(table.uses(ClaimStrategy::advisory)),

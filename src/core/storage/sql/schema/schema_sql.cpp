@@ -3,6 +3,8 @@
 #include "core/storage/db/mysql_literal.hpp"
 #include "core/storage/sql/text.hpp"
 
+#include <rowq/table.hpp>
+
 #include <fmt/format.h>
 
 namespace rowq::detail::sql {

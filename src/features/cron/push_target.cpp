@@ -1,4 +1,4 @@
-#include "core/engine/publish/push_target.hpp"
+#include "features/cron/push_target.hpp"
 
 #include "core/foundation/base/json_object.hpp"
 #include "core/foundation/base/uuid.hpp"

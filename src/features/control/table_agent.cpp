@@ -59,8 +59,7 @@ const consume::Consumer& with_queue_column(const std::vector<consume::Consumer*>
     return found == consumers.end() ? *consumers.front() : **found;
 }
 
-// All that decides which rows the maintenance of these subscriptions changes. The statement of the poll
-// stands for the conditions and status values of a description.
+// All that decides which rows the maintenance of these subscriptions changes.
 std::string maintenance_settings(const std::vector<consume::Consumer*>& consumers) {
     std::set<std::string> subscriptions;
     for (const auto* consumer : consumers) {
@@ -70,7 +69,7 @@ std::string maintenance_settings(const std::vector<consume::Consumer*>& consumer
             "{}\n{}\n{} {} {}\n{}", config.queue, options.dead_letter,
             options.keep_done.value_or(-1ms).count(), options.keep_dead.value_or(-1ms).count(),
             static_cast<int>(config.table.ordering()),
-            consumer->queue().plan.inspection.due_queues.text());
+            consumer->queue().table.job_selection());
         for (const auto& column : config.table.columns())
             text += fmt::format("\n{} {}", static_cast<int>(column.role), column.name);
         subscriptions.insert(std::move(text));

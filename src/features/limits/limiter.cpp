@@ -36,8 +36,7 @@ Limiter::Limiter(
       holder_locks_(holder_locks),
       book_(book),
       mutex_(mutex),
-      // The statement has the subscription's kinds and filters.
-      job_set_(static_cast<std::int64_t>(stable_hash({queue.plan.inspection.unfinished.text()}))),
+      job_set_(static_cast<std::int64_t>(stable_hash({queue.table.job_selection()}))),
       maintenance_(runtime, [this](Time now) { return maintain(now); }) {}
 
 Limiter::~Limiter() {

@@ -1,5 +1,7 @@
 #include "core/engine/broker/notified_queues.hpp"
 
+#include "core/foundation/base/stable_hash.hpp"
+
 #include <fmt/format.h>
 
 #include <set>
@@ -20,7 +22,7 @@ bool has_few_polls(std::span<const std::unique_ptr<consume::Consumer>> consumers
     return polls.size() <= max_polls;
 }
 
-// The statement has the table, the kinds and the filters, the channel has the schema, and the URL has the user. Processes
+// The channel has the schema and the table, and the URL has the user. Processes
 // whose hashes differ without need form two rotas, which costs a second claim.
 std::optional<std::uint64_t> rota_id_of(const consume::Consumer& consumer) {
     const auto& queue = consumer.queue();
@@ -28,9 +30,9 @@ std::optional<std::uint64_t> rota_id_of(const consume::Consumer& consumer) {
     if (options.poll_interval > max_rota_poll_interval || options.drain ||
         queue.table.has_custom_claim())
         return std::nullopt;
-    return std::hash<std::string>()(fmt::format(
+    return stable_hash({fmt::format(
         "{}\n{}\n{}\n{}", queue.database.name(), queue.channel, queue.name,
-        queue.plan.inspection.unfinished.text()));
+        queue.table.job_selection())});
 }
 
 bool listens_to(const claim::Queue& queue, std::string_view channel) {

@@ -176,6 +176,10 @@ public:
     [[nodiscard]] const std::optional<Id>& only_job() const noexcept { return only_job_; }
     void claim_only(Id job) { only_job_ = std::move(job); }
 
+    // A text that is the same for two subscriptions to one queue if they take the same jobs. Processes compare
+    // its hash, also those of different releases, so keep it as it is.
+    [[nodiscard]] std::string job_selection() const;
+
     // Removes the columns that may be missing and that `catalog` does not find. Adds the unique keys
     // of a standard table, because its description may date from before `rowq init` added them.
     void match_columns(const auto& catalog) {

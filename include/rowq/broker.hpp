@@ -36,6 +36,7 @@ struct BrokerConfig {
     std::function<std::string()> password;
     std::vector<std::shared_ptr<Middleware>> middleware;
     bool use_control_tables = true;
+    bool poll_only = false;
 };
 } // namespace detail
 
@@ -101,6 +102,15 @@ public:
     /// With rowq::core, start() throws `invalid_config` if they exist, unless this is off.
     BrokerOptions& use_control_tables(bool on) {
         config_.use_control_tables = on;
+        return *this;
+    }
+    /// Sets whether the broker does without PostgreSQL's notifications. Default: off.
+    ///
+    /// If on, its pushes send no NOTIFY, which takes a server-wide lock at commit and rules out
+    /// PREPARE TRANSACTION. Its workers poll instead of listening, as they do behind a pooler.
+    /// Other databases ignore this.
+    BrokerOptions& poll_only(bool on = true) {
+        config_.poll_only = on;
         return *this;
     }
     /// Sets the wall clock for leases and due times. Default: the host's system clock.

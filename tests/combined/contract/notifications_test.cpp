@@ -126,6 +126,32 @@ TEST_P(SchemaChannels, a_qualified_name_and_the_trigger_wake_one_schema_and_a_ba
     EXPECT_TRUE(has_run(2, 2));
 }
 
+TEST_P(Notifications, are_neither_sent_nor_awaited_by_a_broker_that_only_polls) {
+    const auto listener = database().connect();
+    listener->run("LISTEN jobs; LISTEN rowq_rota");
+    const auto polling = options().poll_only();
+    Broker worker(database().url(), polling);
+    worker.subscribe(jobs(), "q", [](const std::string&) {});
+    worker.start();
+    {
+        Broker pushing(database().url(), polling);
+        const Publisher<std::string> publisher(pushing, jobs(), "q");
+        publisher.push("in a transaction of rowq's");
+        session().run("BEGIN");
+        publisher.push(static_cast<PGconn*>(session().handle()), "in one of the caller's");
+        session().run("COMMIT");
+    }
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
+    worker.stop();
+    EXPECT_EQ(recorder->troubles(), "");
+
+    listener->run("NOTIFY jobs, 'the last'"); // notifications arrive in the order of their commits
+    const std::unique_ptr<PGnotify, decltype(&PQfreemem)> first(
+        PQnotifies(static_cast<PGconn*>(listener->handle())), PQfreemem);
+    ASSERT_TRUE(first);
+    EXPECT_STREQ(first->extra, "the last");
+}
+
 #endif
 
 using SilentConnections = Notifications;

@@ -109,7 +109,7 @@ BrokerCore::BrokerCore(std::string_view url, const BrokerConfig& options)
     : runtime_(runtime::Timeline::of(url)),
       options_(checked(options, runtime_.timeline())),
       database_(db::open_database(url, database_options(options_))),
-      notifier_(std::make_shared<notify::Notifier>(runtime_, *database_)),
+      notifier_(std::make_shared<notify::Notifier>(runtime_, *database_, options_.poll_only)),
       stopper_(
           runtime_,
           [this](auto) {

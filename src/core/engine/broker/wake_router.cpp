@@ -35,6 +35,7 @@ WakeRouter::WakeRouter(
     : database_(database),
       observer_(observer),
       consumers_(consumers),
+      has_notifications_(notifier.is_enabled()),
       notified_(runtime.timeline(), consumers, notifier),
       poller_(runtime, database, observer, consumers) {
     for (const auto& consumer : consumers_)
@@ -48,7 +49,7 @@ void WakeRouter::listen() {
         const std::lock_guard lock(active.mutex);
         active.routers.push_back(this);
     }
-    if (!sql::dialect_for(database_.kind()).notify()) return watch_changes();
+    if (!has_notifications_) return watch_changes();
     if (database_.server().shares_sessions) return fall_back_to_polling(notify::poll_only_warning);
     // A notification stays on the Citus node that the publisher is connected to.
     const auto is_distributed = [](const auto& one) { return one->queue().table.is_distributed(); };

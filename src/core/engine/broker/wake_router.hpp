@@ -38,6 +38,7 @@ private:
     db::Database& database_;
     Observer& observer_;
     const Consumers& consumers_;
+    const bool has_notifications_;
     NotifiedQueues notified_;
     // The consumers by table and queue name.
     std::map<std::pair<std::string_view, std::string_view>, consume::Consumer*> queues_;

@@ -21,9 +21,9 @@ constexpr std::size_t max_queue_name = 100;
 
 } // namespace
 
-Notifier::Notifier(const runtime::Runtime& runtime, db::Database& database)
+Notifier::Notifier(const runtime::Runtime& runtime, db::Database& database, bool poll_only)
     : database_(database),
-      statement_(sql::dialect_for(database.kind()).notify()),
+      statement_(poll_only ? std::nullopt : sql::dialect_for(database.kind()).notify()),
       service_(runtime, [this](auto) {
           return send_pending() ? database_.timeline().now() + min_send_interval : runtime::never;
       }) {}

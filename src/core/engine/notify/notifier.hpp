@@ -23,11 +23,13 @@ namespace rowq::detail::notify {
 // A table's name is its channel. With a schema, it wakes the workers of that table; without one, those of
 // the tables of that name in all schemas.
 //
-// Thread safe. Does nothing if the database has no notifications.
+// Thread safe. Does nothing if the database has no notifications, or if the broker is `poll_only`.
 class Notifier {
 public:
-    Notifier(const runtime::Runtime& runtime, db::Database& database);
+    Notifier(const runtime::Runtime& runtime, db::Database& database, bool poll_only);
     ~Notifier() { finish(); }
+
+    [[nodiscard]] bool is_enabled() const noexcept { return statement_.has_value(); }
 
     // Blocks until pending notifications are sent. Later calls to schedule() are ignored.
     void finish();

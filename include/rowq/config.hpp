@@ -152,7 +152,7 @@ struct ROWQ_API Config {
     std::optional<std::size_t> pool_size = {};           ///< see BrokerOptions::pool_size()
     std::optional<std::chrono::milliseconds> connect_timeout = {};   ///< see BrokerOptions
     std::optional<std::chrono::milliseconds> statement_timeout = {}; ///< see BrokerOptions
-    std::optional<bool> poll_only = {}; ///< see BrokerOptions
+    std::optional<bool> poll_only = {};                              ///< see BrokerOptions
     std::vector<std::string> on_connect = {};         ///< SQL statements for each new connection
     std::optional<std::string> password_command = {}; ///< prints the password; for `sh -c`
     std::optional<LogFormat> log_format = {};         ///< see log_observer()

@@ -11,6 +11,7 @@ class ConnectionOptions(TypedDict, total=False):
     pool_size: int | None
     connect_timeout: Duration | None
     statement_timeout: Duration | None
+    poll_only: bool | None
 
 
 class KindOptions(TypedDict, total=False):

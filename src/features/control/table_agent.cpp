@@ -68,8 +68,7 @@ std::string maintenance_settings(const std::vector<consume::Consumer*>& consumer
         auto text = fmt::format(
             "{}\n{}\n{} {} {}\n{}", config.queue, options.dead_letter,
             options.keep_done.value_or(-1ms).count(), options.keep_dead.value_or(-1ms).count(),
-            static_cast<int>(config.table.ordering()),
-            consumer->queue().table.job_selection());
+            static_cast<int>(config.table.ordering()), consumer->queue().table.job_selection());
         for (const auto& column : config.table.columns())
             text += fmt::format("\n{} {}", static_cast<int>(column.role), column.name);
         subscriptions.insert(std::move(text));

@@ -254,6 +254,27 @@ std::vector<std::string> TableSpec::indexed_queue_columns() const {
     return names;
 }
 
+std::string TableSpec::job_selection() const {
+    std::string text;
+    const auto add = [&](std::string_view name, std::string_view value) {
+        if (!value.empty()) text += fmt::format("{} {}:{}\n", name, value.size(), value);
+    };
+    for (const Role role :
+         {Role::queue, Role::kind, Role::status, Role::processed_at, Role::failed_at}) {
+        if (has(role)) add(to_string(role), column(role));
+    }
+    for (const Status status : all_statuses) {
+        for (const auto& one : values(status)) add(to_string(status), as_text(one).value_or(""));
+    }
+    for (const auto& kind : std::set(kinds_.begin(), kinds_.end())) add("takes", "kind " + kind);
+    if (only_job_) add("takes", "job " + rowq::to_string(*only_job_));
+    add("filter", filter_column_);
+    add("null_queue", null_queue_);
+    add("where", condition_);
+    if (fifo_) add("order", rowq::to_string(ordering()));
+    return text;
+}
+
 } // namespace rowq::detail
 
 namespace rowq {
@@ -290,27 +311,6 @@ Table<void> AnyTable::to_table() const {
         throw Error(ErrorCode::invalid_config, "to_table() needs a table in payload mode")
             .at(name(), "");
     return detail::Access::make<Table<void>>(description_);
-}
-
-std::string TableSpec::job_selection() const {
-    std::string text;
-    const auto add = [&](std::string_view name, std::string_view value) {
-        if (!value.empty()) text += fmt::format("{} {}:{}\n", name, value.size(), value);
-    };
-    for (const Role role :
-         {Role::queue, Role::kind, Role::status, Role::processed_at, Role::failed_at}) {
-        if (has(role)) add(to_string(role), column(role));
-    }
-    for (const Status status : all_statuses) {
-        for (const auto& one : values(status)) add(to_string(status), as_text(one).value_or(""));
-    }
-    for (const auto& kind : std::set(kinds_.begin(), kinds_.end())) add("takes", "kind " + kind);
-    if (only_job_) add("takes", "job " + rowq::to_string(*only_job_));
-    add("filter", filter_column_);
-    add("null_queue", null_queue_);
-    add("where", condition_);
-    if (fifo_) add("order", rowq::to_string(ordering()));
-    return text;
 }
 
 } // namespace rowq

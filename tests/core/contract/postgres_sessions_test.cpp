@@ -73,8 +73,8 @@ TEST_F(PostgresSessions, terminated_idle_session_is_replaced) {
 
 TEST_F(PostgresSessions, pool_recovers_after_all_idle_sessions_are_terminated) {
     {
-        std::vector<PooledConnection> many;
-        for (int i = 0; i < 5; ++i) many.push_back(database->pool()->acquire());
+        std::vector<PooledConnection> idle;
+        for (int i = 0; i < 5; ++i) idle.push_back(database->pool()->acquire());
     }
     EXPECT_EQ(terminate_sessions(beside()), 5);
     EXPECT_TRUE(eventually([&] {

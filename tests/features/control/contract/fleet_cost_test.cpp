@@ -132,8 +132,8 @@ TEST_P(FleetCostOnPostgres, leaves_a_connection_for_renewals_while_handlers_take
         .lease(2s);
     worker.start();
     ASSERT_TRUE(eventually_reported(Event::Type::started));
-    const auto later = session().one("SELECT max(locked_until) + interval '2 s' FROM jobs");
-    EXPECT_TRUE(eventually([&] { return count("locked_until > '" + later + "'") > 0; }));
+    const auto renewed = session().one("SELECT max(locked_until) + interval '2 s' FROM jobs");
+    EXPECT_TRUE(eventually([&] { return count("locked_until > '" + renewed + "'") > 0; }));
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 8)) << recorder->troubles();
 }

@@ -102,8 +102,8 @@ TEST_P(Deadlines, let_a_running_handler_finish) {
     work([&](Text) { ++runs, gate.wait(); }, 1);
     ASSERT_TRUE(eventually([&] { return runs == 1; }));
     Publisher<std::string> unserved(*console, table, "unserved");
-    const auto later = unserved.push("", {.keep_result = 1h, .expires = 2s}).id;
-    ASSERT_EQ(client->result(later, soon).state, expired);
+    const auto unread = unserved.push("", {.keep_result = 1h, .expires = 2s}).id;
+    ASSERT_EQ(client->result(unread, soon).state, expired);
     gate.open();
     EXPECT_EQ(client->result(id, soon).state, done);
 }

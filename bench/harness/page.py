@@ -78,7 +78,7 @@ def _systems(conditions):
 ## What was measured?
 {table(["system", "version", "handlers", "settings", "keeps of a finished job"], rows, text_columns=5)}
 The other versions: {others}. The servers have 128 MB of buffers, and neither PostgreSQL's JIT nor a binary log.
-Clients connect by TCP, without TLS. [The programs](programs) have every other setting.
+Clients connect by TCP, without TLS. [The programs](README.md#layout) have every other setting.
 """
 
 

@@ -20,19 +20,19 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-// Records the runs of all jobs. Thread safe.
+// Records the runs of all jobs, each named by its payload, such as "8 of account 3". Thread safe.
 class RunLog {
 public:
     // Every seventh job fails on its first run.
-    [[nodiscard]] Outcome run(const std::string& id, std::chrono::milliseconds length) {
+    [[nodiscard]] Outcome run(const std::string& job, std::chrono::milliseconds length) {
         std::unique_lock lock(mutex_);
-        EXPECT_TRUE(running_.insert(id).second) << "job " << id << " runs twice at once";
+        EXPECT_TRUE(running_.insert(job).second) << "job " << job << " runs twice at once";
         lock.unlock();
         std::this_thread::sleep_for(length);
         lock.lock();
-        running_.erase(id);
-        if (std::stoi(id) % 7 == 0 && failed_.insert(id).second) return retry();
-        EXPECT_TRUE(succeeded_.insert(id).second) << "job " << id << " succeeded twice";
+        running_.erase(job);
+        if (std::stoi(job) % 7 == 0 && failed_.insert(job).second) return retry();
+        EXPECT_TRUE(succeeded_.insert(job).second) << "job " << job << " succeeded twice";
         return ack();
     }
     [[nodiscard]] long long succeeded() const {
@@ -67,10 +67,11 @@ protected:
         for (int fault = 0; fault < 2; ++fault) {
             for (int i = 0; i < jobs_per_fault; ++i) {
                 ++total;
+                const std::string account = std::to_string(below(20));
                 add(
                     {.id = total,
-                     .payload = std::to_string(total),
-                     .account = std::to_string(below(20))});
+                     .payload = fmt::format("{} of account {}", total, account),
+                     .account = account});
             }
             ASSERT_TRUE(eventually([&] { return log.succeeded() > total - jobs_per_fault / 2; }))
                 << recorder->troubles();
@@ -116,6 +117,12 @@ private:
             .settles_each = below(4) == 0};
     }
 
+    // A job that has no order is a group of its own.
+    [[nodiscard]] static std::string fifo_group(Order order, const std::string& job) {
+        if (order == Order::fifo) return "q";
+        return order == Order::ordered_by_key ? job.substr(job.find("account")) : job;
+    }
+
     void start(Broker& broker, const Choice& choice, RunLog& log) {
         auto subscription = subscribe(broker, choice, log);
         subscription.workers(choice.workers)
@@ -132,26 +139,34 @@ private:
              .partition_key =
                  choice.order == Order::partition_key || choice.order == Order::ordered_by_key,
              .fifo = choice.order == Order::fifo});
-        const auto work = [&log, length = choice.job_length](const std::string& id) {
-            return log.run(id, length);
+        const auto work = [&log, length = choice.job_length](const std::string& job) {
+            return log.run(job, length);
         };
-        const auto work_on_batch = [work](std::span<const std::string> ids) {
+        // The jobs behind a failure in their group run again, so the handler skips them.
+        const auto work_on_batch = [work,
+                                    order = choice.order](std::span<const std::string> batch) {
             std::vector<Outcome> outcomes;
-            for (const auto& id : ids) outcomes.push_back(work(id));
+            std::set<std::string> failed_groups;
+            for (const auto& job : batch) {
+                const std::string group = fifo_group(order, job);
+                outcomes.push_back(failed_groups.contains(group) ? retry() : work(job));
+                if (outcomes.back().type() != Outcome::Type::ack) failed_groups.insert(group);
+            }
             return outcomes;
         };
         switch (choice.handler) {
         case HandlerKind::plain: break;
         case HandlerKind::batch: return broker.subscribe(table, "q", work_on_batch).batch(2);
         case HandlerKind::transactional:
-            return broker.subscribe(table, "q", [work](const std::string& id, Tx& tx) {
+            return broker.subscribe(table, "q", [work](const std::string& job, Tx& tx) {
                 tx.run("SELECT 1");
-                return work(id);
+                return work(job);
             });
         case HandlerKind::owning:
-            return broker.subscribe(table, "q", [work](const std::string& id, Delivery&& delivery) {
-                delivery.settle_async(work(id));
-            });
+            return broker.subscribe(
+                table, "q", [work](const std::string& job, Delivery&& delivery) {
+                    delivery.settle_async(work(job));
+                });
         }
         return broker.subscribe(table, "q", work);
     }

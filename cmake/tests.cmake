@@ -149,6 +149,7 @@ rowq_core_test_objects(rowq_core_sanitized_objects 1 ${sanitized_core_contract_t
 rowq_test_program(unit rowq_unit 1 ${unit_tests})
 target_link_libraries(rowq_unit PRIVATE rowq_core_unit_objects)
 rowq_test_program(golden rowq_golden 1 ${golden_tests})
+add_test(NAME golden.frozen_files COMMAND ${tests}/stored/check)
 rowq_test_program(contract rowq_contract_sanitized 1 ${sanitized_contract_tests})
 target_link_libraries(rowq_contract_sanitized PRIVATE rowq_core_sanitized_objects)
 rowq_test_program(contract rowq_contract 2 ${contract_tests})

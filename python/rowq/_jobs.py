@@ -34,6 +34,10 @@ R = TypeVar("R", covariant=True)
 
 # The result of a Django task is an object with what Django needs. This member has the task's value.
 _WRAPPED_VALUE = "rowq_value"
+# In format 0, that member is "value", and only its neighbours tell it from a task's own.
+_WRAPPER_OF_FORMAT_0 = frozenset(
+    ("value", "args", "kwargs", "kind", "queue", "worker", "last_attempted_at", "finished_at")
+)
 
 
 @dataclass(frozen=True)
@@ -60,7 +64,9 @@ class JobResult(Generic[R]):
 
 def read_value(stored: bytes | None) -> Any:
     value = decode(stored)
-    return value.get(_WRAPPED_VALUE, value) if isinstance(value, dict) else value
+    if not isinstance(value, dict):
+        return value
+    return value.get("value" if value.keys() >= _WRAPPER_OF_FORMAT_0 else _WRAPPED_VALUE, value)
 
 
 def read_results(rows: list[_Result]) -> list[JobResult[Any]]:

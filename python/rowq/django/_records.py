@@ -137,7 +137,8 @@ def task_result(task: Any, id: object, record: Record, status: Any) -> Any:
         worker_ids=([""] * attempts + workers)[len(workers) :],  # Django counts attempts by it
         **({"metadata": record.get("metadata", {})} if HAS_METADATA else {}),
     )
-    object.__setattr__(result, "_return_value", record.get(WRAPPED_VALUE))
+    value = record.get(WRAPPED_VALUE, record.get("value"))  # the latter in format 0
+    object.__setattr__(result, "_return_value", value)
     return result
 
 

@@ -173,6 +173,8 @@ UninstallResult uninstall(Schema& schema, const UninstallOptions& options) {
     for (const auto name : sql::control_tables) {
         if (tables.contains(name)) result.dropped.emplace_back(name);
     }
+    if (tables.contains(sql::former_dead_letters_table))
+        result.dropped.emplace_back(sql::former_dead_letters_table);
     if (options.dry_run) {
         result.losing_jobs = tables_losing_jobs(
             statements, result.dropped, [&](const std::string& text) { return schema.read(text); });

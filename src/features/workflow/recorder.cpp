@@ -1,6 +1,7 @@
 #include "features/workflow/recorder.hpp"
 
 #include "core/foundation/base/backoff.hpp"
+#include "features/workflow/former_dead_letters.hpp"
 #include "features/workflow/sql/jobs.hpp"
 #include "features/workflow/sql/promises.hpp"
 #include "features/workflow/sql/steps.hpp"
@@ -190,8 +191,11 @@ bool Recorder::removed(const std::string& name, const std::string& key) {
 void Recorder::check_complete(const std::string& queue) {
     if (!is_loaded_) return;
     const std::lock_guard lock(mutex_);
-    const bool is_dead_letter = dead_letter_ && dead_letter_->value == queue;
-    if (has_made_call_ || !is_dead_letter) journal().check_complete();
+    const auto is_dead_letter = [&] {
+        return dead_letter_ ? dead_letter_->value == queue
+                            : is_former_dead_letter_queue(store_, queue);
+    };
+    if (has_made_call_ || (!journal().is_empty() && !is_dead_letter())) journal().check_complete();
 }
 
 void Recorder::check_stop() {

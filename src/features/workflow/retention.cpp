@@ -1,6 +1,7 @@
 #include "features/workflow/retention.hpp"
 
 #include "core/foundation/base/value_conversions.hpp"
+#include "features/workflow/former_dead_letters.hpp"
 #include "features/workflow/reader.hpp"
 #include "features/workflow/sql/job_groups.hpp"
 #include "features/workflow/sql/jobs.hpp"
@@ -26,9 +27,14 @@ std::map<std::string, Timestamp> needed_jobs(Store& store, Reader& reader, const
     std::map<std::string, Timestamp> needed;
     if (jobs.empty()) return needed;
     const auto now = store.now();
-    for (const auto& [job, row] : reader.jobs(jobs)) {
+    const auto rows = reader.jobs(jobs);
+    for (const auto& [job, row] : rows) {
         if (store.may_run_again(row)) needed[job] = now + idle_recheck_interval;
     }
+    auto absent = jobs;
+    std::erase_if(absent, [&](const std::string& job) { return rows.contains(job); });
+    for (const auto& job : in_former_dead_letter_tables(store, absent))
+        needed[job] = now + idle_recheck_interval; // a redrive resumes it
     const bool sees_all = reader.sees_all_jobs();
     Names owners;
     for (const auto& job : jobs) owners.push_back(owner::of(owner::job, job));

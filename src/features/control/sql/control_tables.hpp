@@ -24,6 +24,8 @@ inline constexpr std::string_view waits_table = "rowq_waits";
 inline constexpr std::string_view wakeups_table = "rowq_wakeups";
 inline constexpr std::string_view sweeps_table = "rowq_sweeps";
 inline constexpr std::string_view death_hooks_table = "rowq_death_hooks";
+// Only databases of format 0 have this table; see workflow/former_dead_letters.hpp.
+inline constexpr std::string_view former_dead_letters_table = "rowq_dead_letters";
 
 // In the order in which they are created.
 inline constexpr std::array control_tables{

@@ -89,4 +89,16 @@ Statement insert_death_hook(const WorkflowSql& w, const DeathHook& hook) {
         separated(values, ", ") + " FROM " + t.name + where({t.equals(Role::id, Parameter::id)}));
 }
 
+std::string select_former_dead_letters(const ControlSql& control, DeadLetterType type) {
+    return "SELECT name FROM " + control.qualified(former_dead_letters_table) +
+           " WHERE table_name = " + control.job_table_key() +
+           " AND is_table = " + std::to_string(static_cast<int>(type));
+}
+
+Statement select_ids_in(const WorkflowSql& w, std::string_view table, std::span<const Id> ids) {
+    const auto& t = w.table();
+    return t.statement(
+        "SELECT " + t.id + " FROM " + t.dialect.quote_table(table) + where({id_among(t, ids)}));
+}
+
 } // namespace rowq::detail::sql

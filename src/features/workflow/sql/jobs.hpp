@@ -28,4 +28,12 @@ namespace rowq::detail::sql {
 // parameters of a push.
 [[nodiscard]] Statement insert_death_hook(const WorkflowSql& w, const DeathHook& hook);
 
+// See former_dead_letters.hpp. The values are those of the column is_table.
+enum class DeadLetterType : std::uint8_t { queue = 0, table = 1 };
+[[nodiscard]] std::string select_former_dead_letters(
+    const ControlSql& control, DeadLetterType type);
+// Selects those of the ids that exist in a table with the job table's columns.
+[[nodiscard]] Statement select_ids_in(
+    const WorkflowSql& w, std::string_view table, std::span<const Id> ids);
+
 } // namespace rowq::detail::sql

@@ -45,6 +45,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          fetch-depth: 0 # check-lint and test-released compare with an earlier commit
 
       # It provides a newer Python than Debian 12's, and the newest compilers.
       - uses: mamba-org/setup-micromamba@v2

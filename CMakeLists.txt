@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 project(rowq VERSION 1.0.0 LANGUAGES CXX
     DESCRIPTION "Durable job queues in SQL tables")
 # CMake's own version can have only numbers. This one must match that in pyproject.toml.
-set(rowq_version ${PROJECT_VERSION}-rc.1)
+set(rowq_version ${PROJECT_VERSION}-rc.2)
 
 option(ROWQ_POSTGRES "Build the PostgreSQL driver" ON)
 option(ROWQ_MYSQL "Build the MySQL and MariaDB driver" ON)

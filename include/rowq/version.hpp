@@ -7,7 +7,7 @@
 
 namespace rowq {
 
-/// Returns the version of the library that the program runs with, such as "1.0.0-rc.1". Thread safe.
+/// Returns the version of the library that the program runs with, such as "1.0.0-rc.2". Thread safe.
 [[nodiscard]] ROWQ_API std::string_view version() noexcept;
 
 } // namespace rowq

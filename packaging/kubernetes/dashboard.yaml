@@ -19,7 +19,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: dashboard
-          image: registry.example.org/rowq:1.0.0-rc.1
+          image: registry.example.org/rowq:1.0.0-rc.2
           # Behind an Ingress, add --allow-host with its host name.
           args: ["ui", "--listen", ":8642", "--metrics-listen", ":9464"]
           env:

@@ -35,7 +35,7 @@ spec:
       initContainers:
         # A migration is safe to repeat, also in several pods at once and beside older workers.
         - name: migrate
-          image: registry.example.org/rowq:1.0.0-rc.1
+          image: registry.example.org/rowq:1.0.0-rc.2
           args: ["migrate"]
           env:
             - name: ROWQ_DB
@@ -46,7 +46,7 @@ spec:
             capabilities: {drop: [ALL]}
       containers:
         - name: worker
-          image: registry.example.org/rowq:1.0.0-rc.1
+          image: registry.example.org/rowq:1.0.0-rc.2
           args: ["work", "--config", "/etc/rowq/rowq.toml", "--grace", "20s", "--listen", ":9464"]
           env:
             - name: ROWQ_DB

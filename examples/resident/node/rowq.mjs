@@ -1,6 +1,6 @@
 // @ts-check
 // A client of rowq's handler protocol, for `rowq work --exec 'node worker.mjs' --resident`.
-// Version 1.0.0-rc.1, which is the release of rowq that this file comes from.
+// Version 1.0.0-rc.2, which is the release of rowq that this file comes from.
 // Copy this file into your project. It needs Node.js 18, and its comments give TypeScript the types.
 // docs/reference/handler-protocol.md describes the messages and their options.
 import net from "node:net";

@@ -1,6 +1,6 @@
 <?php
 // A client of rowq's handler protocol, for `rowq work --exec 'php worker.php' --resident`.
-// Version 1.0.0-rc.1, which is the release of rowq that this file comes from.
+// Version 1.0.0-rc.2, which is the release of rowq that this file comes from.
 // Copy this file into your project. It needs PHP 8.1. A process is one worker, so leave out --processes.
 // docs/reference/handler-protocol.md describes the messages and their options.
 // A duration is a number of milliseconds, or text such as "5m".

@@ -1,5 +1,5 @@
 // Package rowq is a client of rowq's handler protocol, for `rowq work --exec ./worker --resident`.
-// Version 1.0.0-rc.1, which is the release of rowq that this file comes from.
+// Version 1.0.0-rc.2, which is the release of rowq that this file comes from.
 // Copy this file into your project. docs/reference/handler-protocol.md describes the messages and their options.
 package rowq
 

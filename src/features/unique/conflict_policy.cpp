@@ -1,5 +1,7 @@
 #include "features/unique/conflict_policy.hpp"
 
+#include <utility>
+
 namespace rowq::detail::unique {
 
 ConflictDecision decide_conflict(OnConflict policy, std::span<const ExistingJob> existing) {
@@ -13,12 +15,19 @@ ConflictDecision decide_conflict(OnConflict policy, std::span<const ExistingJob>
             decision.set_aside.push_back(&job);
         else if (misses_change)
             decision.rank = 1;
+        else if (job.has_other_kind)
+            decision.rank = job.deferred() ? decision.rank : 1;
         else if (job.running && policy != OnConflict::keep)
             decision.rank = policy == OnConflict::replace ? 2 : 1;
         else if (policy == OnConflict::replace)
             decision.replaced.push_back(&job);
         else
             decision.kept = &job;
+    }
+    for (const auto& job : existing) {
+        if (!decision.kept && job.has_other_kind && !job.gone && !job.ending &&
+            std::cmp_equal(job.rank, decision.rank))
+            decision.obstacle = &job;
     }
     return decision;
 }

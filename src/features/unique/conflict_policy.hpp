@@ -21,6 +21,8 @@ struct ExistingJob {
     bool only_callers =
         false; // only the caller sees it: it is uncommitted, or left in an old snapshot
     bool gone = false;
+    bool has_other_kind =
+        false; // than the new job, for which it can thus neither stand in nor make way
 
     [[nodiscard]] bool deferred() const noexcept { return rank > 0; }
 };
@@ -30,6 +32,7 @@ struct ConflictDecision {
     int rank = 0;                      // of the new job
     std::vector<const ExistingJob*> replaced = {};
     std::vector<const ExistingJob*> set_aside = {}; // deferred jobs that must give up their rank
+    const ExistingJob* obstacle = nullptr; // a job of another kind that has the new job's rank
 };
 
 // `existing` has the jobs of one key, the deferred ones last. The result points into it.

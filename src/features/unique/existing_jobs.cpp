@@ -43,6 +43,9 @@ ExistingJobs::Jobs ExistingJobs::find(db::Transaction& in, Keys keys, Search sea
         if (asks_broker() && !(is_first && keeps)) read(callers, only_callers);
         read(latest, jobs);
     }
+    // Whether there is room beside such a job depends on all others of its key.
+    if (is_first && std::ranges::any_of(jobs, &ExistingJob::has_other_kind))
+        return find(in, keys, Search::complete);
     std::set<Id> committed;
     for (const auto& job : jobs) committed.insert(job.id);
     for (auto& job : only_callers) {
@@ -55,8 +58,10 @@ ExistingJobs::Jobs ExistingJobs::find(db::Transaction& in, Keys keys, Search sea
 
 ExistingJobs::Jobs ExistingJobs::decode(const db::Result& rows, Keys keys) const {
     Jobs jobs;
+    const std::string new_kind = inserts_.settings.front().options.kind.value_or("");
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         const auto row = rows.row(i);
+        const auto kind = as_text(row[6]).value_or("");
         auto id = query::decode_id(inserts_.id_format, row[0]);
         auto key = as_text(row[1]).value_or("");
         if (key.empty()) continue; // matches the padding of the list
@@ -71,7 +76,8 @@ ExistingJobs::Jobs ExistingJobs::decode(const db::Result& rows, Keys keys) const
              .rank = static_cast<std::size_t>(as_integer(row[2]).value_or(0)),
              .running = as_bool(row[3]) == true,
              .ending = as_bool(row[4]) == true,
-             .marker = lifecycle::Marker::in(row[5])});
+             .marker = lifecycle::Marker::in(row[5]),
+             .has_other_kind = !kind.empty() && !new_kind.empty() && kind != new_kind});
     }
     return jobs;
 }
@@ -80,7 +86,8 @@ bool ExistingJobs::lock(db::Transaction& in, Jobs& jobs) {
     if (asks_broker()) find_claimed(in, jobs);
     std::vector<ExistingJob*> wanted;
     for (auto& job : jobs) {
-        if (job.only_callers || (policy_ != OnConflict::keep && !job.running && !job.ending))
+        const bool may_stand_in = !job.running && !job.ending && !job.has_other_kind;
+        if (job.only_callers || (policy_ != OnConflict::keep && may_stand_in))
             wanted.push_back(&job);
     }
     const auto missed_before = missed_.size();

@@ -151,7 +151,7 @@ std::optional<PushResult> UniquePush::try_single_insert() {
         jobs = existing.decode(database_.read({&find, 1}).front(), key);
     }
     std::erase_if(jobs, [&](const ExistingJob& job) {
-        return job.ending ||
+        return job.ending || job.has_other_kind ||
                (job.marker.expires_at && job.marker.is_overdue(query::database_time(database_)));
     });
     if (jobs.empty()) return {};
@@ -269,6 +269,13 @@ std::vector<Inserts::KeyedRow> UniquePush::apply_policy(db::Transaction& in, con
         while (next != jobs.end() && next->key == key) ++next;
         if (entry.id) continue;
         const auto decision = decide_conflict(policy_, {first, next});
+        if (decision.obstacle != nullptr)
+            throw Error(
+                ErrorCode::invalid_config,
+                fmt::format(
+                    "the job would have to wait for its unique key, but job {} of another kind is "
+                    "waiting for it already, and only one can: put the kind into the key",
+                    rowq::to_string(decision.obstacle->id)));
         for (const auto* job : decision.set_aside)
             changes.push_back(query::bind(table_.jobs.set_aside, {.id = job->id}));
         for (const auto* job : decision.replaced) {

@@ -40,6 +40,18 @@ Sql waits_for_retry(const TableSql& t) {
     return conjunction({"NOT " + has_ended(t), is_unleased(t), has_failed});
 }
 
+// For key_holder(): the outer row is to replace the holder, unless the key has passed to a job of another kind.
+Sql is_replaced_by_outer_job(const TableSql& t) {
+    if (!t.has(Role::kind)) return waits_for_retry(t);
+    const auto kind_in = [&](const std::string& table) {
+        return t.dialect.exact_text(
+            "NULLIF(" + t.as_text(table + "." + t.column(Role::kind)) + ", '')");
+    };
+    return conjunction(
+        {waits_for_retry(t),
+         "(" + kind_in("rowq_holder") + " <> " + kind_in(t.name) + ") IS NOT TRUE"});
+}
+
 // For key_holder(): the holder may be unable to start before the outer row has ended. A job that a push has
 // deferred must follow those that were pushed before it, whatever the claim order is.
 Sql may_depend_on_outer_job(const TableSql& t) {
@@ -120,7 +132,9 @@ Statement select_existing_jobs(
     const auto select = [&](const Sql& matches) {
         return "SELECT " + t.id + ", " + key + ", " + rank_of(t) + ", NOT (" + is_unleased(t) +
                ") AS rowq_running, " + has_ended(t) + " OR " + cancelled + " AS rowq_ending, " +
-               marked_headers(t) + " AS rowq_headers FROM " + t.hinted(find_unique_index(t)) +
+               marked_headers(t) + " AS rowq_headers, " +
+               (t.has(Role::kind) ? kind_of_job(t) : "''") + " AS rowq_kind FROM " +
+               t.hinted(find_unique_index(t)) +
                where_in_ranks(
                    t, lookup.only_deferred ? 1 : 0, 2,
                    conjunction({matches, in_key_queue(t, Parameter::queue)}));
@@ -185,7 +199,7 @@ UniqueJobSql::UniqueJobSql(const TableSql& t)
           key_holder(t, "NOT " + gives_up_key(t)) + " IS NULL")),
       replacing(select_deferred(
           t, separated({t.id, t.column(Role::unique_key), key_holder(t)}, ", "),
-          rank_of(t) + " = 2 AND " + key_holder(t, waits_for_retry(t)) + " IS NOT NULL")),
+          rank_of(t) + " = 2 AND " + key_holder(t, is_replaced_by_outer_job(t)) + " IS NOT NULL")),
       outranking(select_deferred(
           t, separated({t.id, t.column(Role::unique_key), key_holder(t)}, ", "),
           outranks_key_holder(t))),

@@ -18,7 +18,7 @@ struct KeyLookup {
     bool in_old_snapshot = false; // the transaction may have begun long ago
 };
 // Selects the jobs in ranks 0 to 2 of `keys` in Parameter::queue: the id, key and rank, whether the
-// job is leased, whether it has ended or is being cancelled, and marked_headers().
+// job is leased, whether it has ended or is being cancelled, marked_headers() and its kind.
 [[nodiscard]] Statement select_existing_jobs(
     const TableSql& t, const ControlSql& control, std::span<const std::string_view> keys,
     KeyLookup lookup = {});

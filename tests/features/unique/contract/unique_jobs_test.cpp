@@ -172,6 +172,72 @@ TEST_P(UniqueJobs, policies_apply_to_a_waiting_job) {
     EXPECT_EQ(recorder->count(BrokerEvent::Type::unique_push), 5U);
 }
 
+class UniqueKinds : public UniqueJobs {
+protected:
+    void SetUp() override {
+        UniqueJobs::SetUp();
+        if (IsSkipped() || HasFatalFailure()) return;
+        session().run("ALTER TABLE jobs ADD kind varchar(20)");
+        publisher.emplace(*pushing, with_kinds(), "q");
+    }
+    [[nodiscard]] Table<void> with_kinds() const { return jobs().kind("kind"); }
+    static PushOptions as(const std::string& kind, OnConflict policy = OnConflict::keep) {
+        return {.unique_key = "key", .on_conflict = policy, .kind = kind};
+    }
+};
+ROWQ_CASES(UniqueKinds, cross_section());
+
+TEST_P(UniqueKinds, a_job_of_another_kind_is_deferred_under_every_policy) {
+    const auto own = database().connect();
+    for (const auto policy : {OnConflict::keep, OnConflict::replace, OnConflict::follow}) {
+        for (const bool is_callers : {false, true}) {
+            const auto send = [&](const std::string& kind, OnConflict how) {
+                const auto on = [&](auto* handle) {
+                    return publisher->push(handle, kind, as(kind, how));
+                };
+                return is_callers ? with_native_handle(GetParam().server, *own, on)
+                                  : publisher->push(kind, as(kind, how));
+            };
+            if (is_callers) begin(*own, "REPEATABLE READ");
+            const auto email = send("email", policy), invoice = send("invoice", policy);
+            EXPECT_EQ(email.outcome, inserted);
+            EXPECT_EQ(invoice.outcome, deferred);
+            EXPECT_EQ(send("email", OnConflict::keep), (PushResult{email.id, duplicate}));
+            EXPECT_EQ(send("invoice", OnConflict::keep), (PushResult{invoice.id, duplicate}));
+            EXPECT_EQ(send("email", OnConflict::replace).outcome, replaced);
+            EXPECT_EQ(send("invoice", OnConflict::replace).outcome, replaced);
+            const auto error = error_of([&] { send("receipt", policy); });
+            ASSERT_TRUE(error);
+            EXPECT_NE(error->text().find("put the kind into the key"), std::string::npos);
+            if (is_callers) own->run("COMMIT");
+            EXPECT_EQ(drain(with_kinds()), (Texts{"email", "invoice"}));
+        }
+    }
+}
+
+TEST_P(UniqueKinds, a_bulk_push_defers_them_too_and_a_job_without_a_kind_matches_any) {
+    const auto email = publisher->push("email", as("email"));
+    EXPECT_EQ(push("no kind"), (PushResult{email.id, duplicate}));
+    EXPECT_EQ(
+        publisher->push_many(keyed_jobs({{"free", "a"}, {"key", "b"}}), {.kind = "invoice"})
+            .outcomes,
+        (std::vector{inserted, deferred}));
+}
+
+TEST_P(UniqueKinds, a_job_that_is_to_replace_its_predecessor_spares_one_of_another_kind) {
+    add_pair();
+    add({.id = 3, .payload = "c", .due = far_future, .attempt = 2});
+    add({.id = 4, .payload = "d"});
+    session().run(
+        "UPDATE jobs SET unique_key = CASE WHEN id < 3 THEN 'key' ELSE 'other' END,"
+        " unique_slot = 2 - 2 * (id % 2), kind = CASE id WHEN 1 THEN 'invoice' ELSE 'email' END");
+    Broker worker = broker();
+    worker.subscribe(with_kinds(), "q", [](const std::string&) {}).poll_interval(often);
+    worker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
+    EXPECT_EQ(payloads(), (Texts{"a", "b"}));
+}
+
 TEST_P(UniqueJobs, one_deferred_job_waits_for_a_running_job) {
     Gate gate;
     std::mutex mutex;

@@ -67,8 +67,6 @@ void Declarer::declare(bool drains) try {
         const auto* winner = newest_declarer(live, subject);
         return winner != nullptr && winner->id != identity_.id;
     });
-    for (auto* declared : declared_)
-        declared->before_first_store([this](std::string_view text) { warn(text); });
     store(subjects);
     const auto stored = shared_.declarations(&stored_);
     for (const auto* declared : declared_) {

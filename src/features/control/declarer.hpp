@@ -16,7 +16,6 @@ namespace rowq::detail::control {
 class Declared {
 public:
     using Subjects = std::set<std::string>;
-    using Warn = std::function<void(std::string_view text)>;
 
     virtual ~Declared() = default;
 
@@ -28,7 +27,6 @@ public:
 
     // These throw Error. The control tables are complete.
     virtual void check() const {}
-    virtual void before_first_store(const Warn& /*warn*/) {}
     // Stores those of its declarations that are among the subjects.
     virtual void store(SharedState& tables, const Subjects& subjects) = 0;
 };

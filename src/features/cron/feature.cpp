@@ -30,24 +30,14 @@ void Feature::DeclaredSchedules::check() const {
         }
 }
 
-void Feature::DeclaredSchedules::before_first_store(const Warn& warn) {
-    store_.require();
-    constexpr std::size_t page_size = 500;
-    for (std::string after;;) {
-        const auto page = store_.page(after, page_size).found;
-        for (const auto& stored : page) {
-            if (const auto message = follow_rename(store_, schedules, stored.info)) warn(*message);
-        }
-        if (page.size() < page_size) return;
-        after = page.back().info.schedule.name;
-    }
-}
-
 void Feature::DeclaredSchedules::store(control::SharedState&, const Subjects& subjects) {
     std::optional<ScheduledJobs> jobs; // reads the catalog
     for (const auto& [name, schedule] : schedules) try {
             if (!subjects.contains(schedule_subject(name))) continue;
-            if (!jobs) jobs.emplace(store_.database(), table, effects_, store_.limits());
+            if (!jobs) {
+                store_.require();
+                jobs.emplace(store_.database(), table, effects_, store_.limits());
+            }
             save(store_, *jobs, schedule, true);
         } catch (const Error& error) {
             throw about_schedule(error, name);

@@ -35,8 +35,7 @@ private:
         [[nodiscard]] std::string_view command_to_end_override() const noexcept override {
             return "schedule delete NAME";
         }
-        void check() const override;                        // that each schedule fits the table
-        void before_first_store(const Warn& warn) override; // follows renames
+        void check() const override; // that each schedule fits the table
         void store(control::SharedState& tables, const Subjects& subjects) override;
 
         const TableSpec table; // the description with which the first was declared

@@ -73,21 +73,6 @@ bool has_foreign_definition(const StoredSchedule& stored, const Declarations& ow
            found->second != stored.info.schedule;
 }
 
-// Returns false if the name is taken, or the schedule is no longer `former`.
-bool rename_schedule(ScheduleStore& store, const Schedule& former, const std::string& name) {
-    return until_uncontended([&]() -> std::optional<bool> {
-        if (!store.find(name).found.empty()) return false;
-        const auto reading = store.find(former.name);
-        if (reading.found.empty()) return false;
-        const auto& stored = reading.found.front();
-        if (!stored.info.declared || stored.info.schedule != former) return false;
-        auto progress = progress_of(stored, reading.now);
-        if (stored.info.last_job) progress.add_former_traits(job_traits(former));
-        if (!store.rename(stored, name, progress.encode(stored.info.next_run))) return std::nullopt;
-        return true;
-    });
-}
-
 struct EnqueuedRuns {
     bool committed = false;
     std::optional<Id> last_job = {};
@@ -165,20 +150,6 @@ ScheduleChange save(
             return std::nullopt;
         return ScheduleChange::updated;
     });
-}
-
-std::optional<std::string> follow_rename(
-    ScheduleStore& store, const Declarations& own, const ScheduleInfo& former) {
-    if (!is_foreign(former, own)) return std::nullopt;
-    auto renamed = former.schedule;
-    for (const auto& [name, schedule] : own) {
-        renamed.name = name;
-        if (renamed == schedule && rename_schedule(store, former.schedule, name))
-            return fmt::format(
-                "schedule \"{}\" continues as \"{}\", which has the same job and times; if both are meant to run, give them different payloads or headers",
-                printable(former.schedule.name), name);
-    }
-    return std::nullopt;
 }
 
 bool set_paused(ScheduleStore& store, const std::string& name, bool paused) {

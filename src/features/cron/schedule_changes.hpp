@@ -34,12 +34,6 @@ using JobsOf = std::function<const ScheduledJobs&(const Schedule&)>;
 ScheduleChange save(
     ScheduleStore& store, const ScheduledJobs& jobs, const Schedule& schedule, bool is_declared);
 
-// Renames the row `former`, if another process has declared it and it differs only in its name from
-// one of `own` that has no row. Both releases thus share one row, and no run gets two jobs or none.
-// Returns a message for the log if it has done so.
-[[nodiscard]] std::optional<std::string> follow_rename(
-    ScheduleStore& store, const Declarations& own, const ScheduleInfo& former);
-
 // These throw `invalid_config` if there is no such schedule.
 // Returns false if the schedule was in that state already.
 bool set_paused(ScheduleStore& store, const std::string& name, bool paused);

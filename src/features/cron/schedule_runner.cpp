@@ -188,7 +188,7 @@ bool ScheduleRunner::attempt(const UpcomingRun& due) try {
     if (advanced.jobs > 0) callbacks_.enqueued(advanced.queue, advanced.jobs);
     if (!advanced.by_this_call) planner_.postpone(due, service_.timeline().now());
     if (advanced.is_foreign && !planner_.wait_for_others(due, service_.timeline().now()))
-        take_over_or_retire(due);
+        retire(due);
     return true;
 } catch (const Error& error) {
     const bool stays_blocked =
@@ -201,19 +201,12 @@ bool ScheduleRunner::attempt(const UpcomingRun& due) try {
     return !is_outage(error);
 }
 
-// The release that has renamed a schedule may have been withdrawn. Retiring only informs operators:
-// the run stays due for a process that declares the schedule.
-void ScheduleRunner::take_over_or_retire(const UpcomingRun& due) {
-    for (const auto& stored : store_.find(due.name).found) {
-        if (const auto renamed = follow_rename(store_, declared_, stored.info))
-            callbacks_.warn(*renamed);
-        else if (
-            !declared_.contains(due.name) && stored.info.error.empty() && !stored.info.retired &&
-            store_.retire(due))
-            warn_once(fmt::format(
-                "schedule \"{}\" is retired, because no running process declares it",
-                printable(due.name)));
-    }
+// Retiring only informs operators: the run stays due for a process that declares the schedule.
+void ScheduleRunner::retire(const UpcomingRun& due) {
+    if (!declared_.contains(due.name) && store_.retire(due))
+        warn_once(fmt::format(
+            "schedule \"{}\" is retired, because no running process declares it",
+            printable(due.name)));
 }
 
 void ScheduleRunner::record_failure(const UpcomingRun& due, const Error& error) {

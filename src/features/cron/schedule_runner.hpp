@@ -96,7 +96,7 @@ private:
     [[nodiscard]] std::vector<UpcomingRun> review();    // returns the schedules to attempt
     [[nodiscard]] bool attempt(const UpcomingRun& due); // false if the database is unreachable
     [[nodiscard]] const ScheduledJobs& jobs_of(const Schedule& schedule);
-    void take_over_or_retire(const UpcomingRun& due);
+    void retire(const UpcomingRun& due);
     void record_failure(const UpcomingRun& due, const Error& error);
     void warn_once(const std::string& text);
 

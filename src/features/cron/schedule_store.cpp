@@ -155,16 +155,6 @@ bool ScheduleStore::set_next(
         sql_.set_next, {stored.info.schedule.name, stored.revision, to_epoch_ms(next), progress}));
 }
 
-bool ScheduleStore::rename(
-    const StoredSchedule& stored, const std::string& name, const std::string& progress) try {
-    const auto& former = stored.info.schedule.name;
-    return write(db::make_call(
-        sql_.rename, {former, stored.revision, to_epoch_ms(stored.info.next_run), progress, name}));
-} catch (const Error& error) {
-    if (error.cause() != ErrorCause::duplicate) throw;
-    return false;
-}
-
 bool ScheduleStore::retire(const UpcomingRun& run) {
     return write(db::make_call(sql_.retire, {run.name, run.revision}));
 }

@@ -66,8 +66,6 @@ public:
         std::optional<Timestamp> next, const std::string& progress);
     [[nodiscard]] bool set_next(
         const StoredSchedule& stored, std::optional<Timestamp> next, const std::string& progress);
-    [[nodiscard]] bool rename(
-        const StoredSchedule& stored, const std::string& name, const std::string& progress);
     [[nodiscard]] bool retire(const UpcomingRun& run);
     // Leaves the schedule to its declarers. Returns false unless an operator has added it.
     [[nodiscard]] bool end_override(const std::string& name);

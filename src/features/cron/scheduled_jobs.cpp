@@ -189,7 +189,7 @@ bool ScheduledJobs::last_is_unfinished(
     if (table_.is_header_column(schedule_header) || table_.is_header_column(scheduled_at_header))
         return true; // the headers column lacks them
     const auto run = ScheduledRun::from_headers(as_text(row.at(0, 1)).value_or(""));
-    // An edit may have renamed the schedule.
+    // A worker of format 1 may have renamed the schedule since it pushed that job.
     return run &&
            (run->schedule == schedule.name || (!former.empty() && run->time == info.last_run));
 }

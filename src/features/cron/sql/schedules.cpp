@@ -49,7 +49,6 @@ ScheduleSql::ScheduleSql(const ControlSql& control) {
         table, control.job_table_key(), p(1), now, p(2), p(3), p(4), p(5)));
     redefine = change(", definition = " + p(5) + ", payload = " + p(6) + ", declaration = " + p(7));
     set_next = change("");
-    rename = change(", name = " + p(5));
     retire = db::Query(
         "UPDATE " + table + " SET is_retired = 1" + unchanged +
         " AND error IS NULL AND is_retired = 0");

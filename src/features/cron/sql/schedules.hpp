@@ -32,7 +32,6 @@ struct ScheduleSql {
     db::Query insert;       // (name, next_ms, definition, payload, declaration)
     db::Query redefine;     // (name, revision, next_ms, progress, definition, payload, declaration)
     db::Query set_next;     // (name, revision, next_ms, progress)
-    db::Query rename;       // (name, revision, next_ms, progress, the new name)
     db::Query retire;       // (name, revision), unless it has an error
     db::Query record_error; // (name, revision, error)
     db::Query remove;       // (name)

@@ -155,23 +155,15 @@ TEST_P(Schedules, run_only_where_they_are_declared) {
     EXPECT_TRUE(eventually([&] { return count("payload = 's'") == 1; }));
 }
 
-TEST_P(Schedules, keep_their_state_under_a_new_name) {
-    auto schedule = rare();
-    schedule.overlap = Overlap::skip;
-    const auto older = declaring_broker({schedule});
-    admin().run_schedule("s");
-    admin().pause_schedule("s");
-    schedule.name = "new";
-    declaring_broker({schedule}).stop();
-    EXPECT_FALSE(admin().show_schedule("s"));
-    EXPECT_TRUE(admin().resume_schedule("new"));
+TEST_P(Schedules, that_differ_only_in_their_names_both_run) {
+    auto eu = rare(), us = rare();
+    eu.name = "eu";
+    us.name = "us";
+    const auto first = declaring_broker({eu}), second = declaring_broker({us});
+    ASSERT_EQ(admin().schedules().schedules.size(), 2U);
     make_due();
-    auto twin = schedule;
-    twin.name = "twin";
-    const auto newer = declaring_broker({schedule, twin});
-    EXPECT_TRUE(eventually([&] { return stored("new").last_skipped.has_value(); }));
-    EXPECT_EQ(count(), 1);
-    EXPECT_EQ(admin().schedules().schedules.size(), 2U);
+    EXPECT_TRUE(eventually([&] { return stored("eu").last_job && stored("us").last_job; }));
+    EXPECT_EQ(count(), 2);
 }
 
 TEST_P(Schedules, get_their_definition_back_from_a_release_that_has_ended) {
@@ -185,11 +177,9 @@ TEST_P(Schedules, get_their_definition_back_from_a_release_that_has_ended) {
     EXPECT_EQ(stored().schedule, changed);
 }
 
-TEST_P(Schedules, of_a_withdrawn_release_are_taken_back_or_retired) {
+TEST_P(Schedules, of_a_withdrawn_release_are_retired) {
     const auto older = declaring_broker({rare()});
-    auto renamed = rare();
-    renamed.name = "new";
-    declaring_broker({renamed, rare("extra")}).stop();
+    declaring_broker({rare("extra")}).stop();
     make_due();
     ASSERT_TRUE(eventually([&] { return count() == 1 && stored("extra").retired; }));
     EXPECT_TRUE(stored().last_job);

@@ -89,8 +89,9 @@ public:
     // Counts the Execute messages sent to PostgreSQL.
     [[nodiscard]] int statements() const noexcept { return statements_; }
 
-    // Closes every connection abruptly and waits until that is done.
-    void cut() {
+    // Closes every connection abruptly, after sending its client `last_words`, and waits until that is done.
+    void cut(std::string last_words = {}) {
+        last_words_ = std::move(last_words);
         cut_ = true;
         while (cut_) wake();
     }
@@ -163,6 +164,7 @@ private:
                 bool goes_on = !cut && pass(line.client, line.server, asks);
                 if (asks && std::exchange(line.answered, false)) ++round_trips_;
                 goes_on = goes_on && (hold_ || pass(line.server, line.client, line.answered, true));
+                if (cut) ::send(line.client, last_words_.data(), last_words_.size(), MSG_NOSIGNAL);
                 if (!goes_on) end(line);
                 return !goes_on;
             });
@@ -225,6 +227,7 @@ private:
     std::atomic<bool> is_silent_{false};
     std::atomic<int> rounds_{0};
     std::atomic<bool> cut_{false};
+    std::string last_words_; // written only while cut_ is false
     std::atomic<int> round_trips_{0};
     std::atomic<std::size_t> connections_{0};
     std::atomic<int> statements_{0};

@@ -420,7 +420,7 @@ void MysqlConnection::fail(const MysqlFailure& failure, bool may_be_committed) {
     }
     const bool timed_out = timeout_ && timeout_->expired();
     if (timed_out && std::chrono::steady_clock::now() >= timeout_->at()) report_abandoned();
-    if (got_no_response(failure)) may_be_committed = writes_;
+    if (may_hide_later_statements(failure)) may_be_committed = writes_;
     close();
     throw connection_error(
         shared_.name,

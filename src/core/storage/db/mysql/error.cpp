@@ -153,18 +153,19 @@ bool exceeds_packet_limit(const MysqlFailure& failure) noexcept {
     return failure.number == ER_NET_PACKET_TOO_LARGE || failure.number == CR_NET_PACKET_TOO_LARGE;
 }
 
-// Matches the client library's error range, except CR_SERVER_GONE_ERROR, which means that the
-// message could not be sent.
-bool got_no_response(const MysqlFailure& failure) noexcept {
-    return failure.number > CR_MIN_ERROR && failure.number <= CR_MAX_ERROR &&
-           failure.number != CR_SERVER_GONE_ERROR;
+// CR_SERVER_GONE_ERROR means that the message could not be sent, and a node of Galera that is not ready
+// answers ER_UNKNOWN_COM_ERROR. Proxies also use the numbers of a kill or a shutdown.
+bool may_hide_later_statements(const MysqlFailure& failure) noexcept {
+    return !is_one_of(failure.number, {CR_SERVER_GONE_ERROR, ER_UNKNOWN_COM_ERROR, idle_too_long});
 }
 
-// Under TLS, a lost connection appears as CR_SSL_CONNECTION_ERROR.
+// Under TLS, a lost connection appears as CR_SSL_CONNECTION_ERROR. A proxy reports its own connection
+// to the server with the client library's numbers.
 bool ends_session(const MysqlFailure& failure) noexcept {
     return is_one_of(
                failure.number,
-               {CR_SERVER_GONE_ERROR, CR_SERVER_LOST, CR_COMMANDS_OUT_OF_SYNC, CR_MALFORMED_PACKET,
+               {CR_CONNECTION_ERROR, CR_CONN_HOST_ERROR, CR_SERVER_LOST_EXTENDED,
+                CR_SERVER_GONE_ERROR, CR_SERVER_LOST, CR_COMMANDS_OUT_OF_SYNC, CR_MALFORMED_PACKET,
                 CR_SSL_CONNECTION_ERROR, ER_SERVER_SHUTDOWN, killed_by_mariadb, idle_too_long}) ||
            failure.state.starts_with("08");
 }

@@ -23,8 +23,8 @@ struct MysqlFailure {
 [[nodiscard]] bool ends_session(const MysqlFailure& failure) noexcept;
 // Whether the message exceeded max_allowed_packet. The connection is lost, but nothing has run.
 [[nodiscard]] bool exceeds_packet_limit(const MysqlFailure& failure) noexcept;
-// Whether no response arrived, in which case the server may have executed the whole message.
-[[nodiscard]] bool got_no_response(const MysqlFailure& failure) noexcept;
+// For a failure that ends the session: whether the server may have run the rest of the message all the same.
+[[nodiscard]] bool may_hide_later_statements(const MysqlFailure& failure) noexcept;
 
 // Builds the error for a statement that the server rejected. With `preparing`, errors in the SQL
 // text get the code `schema`.

@@ -330,7 +330,8 @@ void PostgresConnection::finish_sending(SentRun& sent, bool sync) {
 }
 
 Results PostgresConnection::receive(SentRun& sent) {
-    if (!handle_) throw connection_error(shared_.url.name(), "was lost");
+    if (!handle_)
+        throw connection_error(shared_.url.name(), "was lost", {.outcome_unknown = sent.commits});
     Results results;
     for (std::size_t i = sent.before_calls; i < sent.before_commit; ++i) results.push_back({});
     bool committed = false;
@@ -397,9 +398,7 @@ void PostgresConnection::fail_statement(const PGresult& failure, bool preparing)
 void PostgresConnection::fail_connection(const PipelineOutcome& outcome, const SentRun& sent) {
     close();
     auto details = outcome.details();
-    // If the server reported an error for an earlier statement, it never reached the commit.
-    details.outcome_unknown =
-        sent.commits && (details.sqlstate.empty() || outcome.step >= sent.before_commit);
+    details.outcome_unknown = sent.commits && !outcome.has_stopped_before(sent.before_commit);
     if (shared_.has_citus && outcome.failure && is_about_other_server(*outcome.failure))
         throw connection_error("a data node of " + shared_.url.name(), "failed", details);
     if (outcome.status != PipelineStatus::timed_out)

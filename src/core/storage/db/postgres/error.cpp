@@ -111,6 +111,13 @@ bool ends_session(const PGresult& response) {
     return state.empty() || severity == "FATAL" || severity == "PANIC" || has_session_ended(state);
 }
 
+// A pooler has no source function to name, and none of the states with which a server ends a session.
+bool is_answer_of_server(const PGresult& response) {
+    if (field(response, PG_DIAG_SOURCE_FUNCTION).empty()) return false;
+    return field(response, PG_DIAG_SEVERITY_NONLOCALIZED) == "ERROR" ||
+           is_one_of(sqlstate_of(response), session_ended);
+}
+
 bool is_about_other_server(const PGresult& response) {
     return field(response, PG_DIAG_SEVERITY_NONLOCALIZED) == "ERROR" &&
            has_session_ended(sqlstate_of(response));

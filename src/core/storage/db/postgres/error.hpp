@@ -16,6 +16,9 @@ namespace rowq::detail::db {
 
 // Whether the error means that the server ended the session or libpq lost the connection.
 [[nodiscard]] bool ends_session(const PGresult& response);
+// Whether the server itself has failed the statement to which libpq assigns the error. A pooler that loses its
+// server sends an error in place of all replies that are still due, however many of those statements have run.
+[[nodiscard]] bool is_answer_of_server(const PGresult& response);
 
 // Whether the error reports a failed connection, but the session that reports it goes on.
 [[nodiscard]] bool is_about_other_server(const PGresult& response);

@@ -14,6 +14,10 @@ Error::Details PipelineOutcome::details() const {
     return {.sqlstate = sqlstate_of(*failure), .server_text = server_text_of(*failure)};
 }
 
+bool PipelineOutcome::has_stopped_before(std::size_t later_step) const {
+    return failure && step < later_step && is_answer_of_server(*failure);
+}
+
 std::vector<Oid> parameter_types(const PGresult& description) {
     std::vector<Oid> types;
     for (int i = 0; i < PQnparams(&description); ++i) types.push_back(PQparamtype(&description, i));

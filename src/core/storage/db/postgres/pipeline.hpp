@@ -26,6 +26,8 @@ struct PipelineOutcome {
 
     // The SQLSTATE and message of `failure`.
     [[nodiscard]] Error::Details details() const;
+    // Whether it is certain that the server has not run that step.
+    [[nodiscard]] bool has_stopped_before(std::size_t later_step) const;
 };
 
 // Takes ownership of each successful result as it arrives, so that results do not accumulate. An

@@ -58,7 +58,7 @@ void round_trip(PgPipeline& pipeline, bool commits, const OnResult& on_result) {
     const auto outcome = pipeline.receive({std::chrono::steady_clock::now() + max_timeout}, read);
     if (outcome.status != PipelineStatus::complete || pipeline.send_failed()) {
         auto details = outcome.details();
-        details.outcome_unknown = commits && details.sqlstate.empty();
+        details.outcome_unknown = commits && !outcome.has_stopped_before(pipeline.steps() - 1);
         throw user_connection_lost(std::move(details));
     }
     if (outcome.failure) throw statement_error(*outcome.failure);

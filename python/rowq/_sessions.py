@@ -29,6 +29,8 @@ AsyncExecute: TypeAlias = Callable[[str, list[Any]], Awaitable[Rows]]
 _SCHEMES = {"PostgreSQL": ("postgres",), "MySQL": ("mysql", "mariadb"), "SQLite": ("sqlite",)}
 _ER_DUP_ENTRY, _ER_LOCK_DEADLOCK = 1062, 1213
 _SERVER_STATUS_IN_TRANS = 1
+# How PostgreSQL and SQLite refuse a second result for one id, which the extension explains.
+_REUSED_ID = re.compile(r"rowq_promises_pkey|UNIQUE constraint failed: rowq_promises\.")
 
 
 @dataclass
@@ -74,7 +76,7 @@ class Session:
             return [[_plain(value) for value in row] for row in self.execute(sql, parameters)]
         except Exception as error:
             number = getattr(error, "orig", error).args[:1] if self.database == "MySQL" else ()
-            if number == (_ER_DUP_ENTRY,):
+            if number == (_ER_DUP_ENTRY,) or _REUSED_ID.search(str(error)):
                 return "duplicate"
             if number == (_ER_LOCK_DEADLOCK,) and not self.in_transaction:
                 return "deadlock"

@@ -86,6 +86,7 @@ public:
                  WorkflowSql::read_waits(store_->read(in, sql::waits_of(sql_, page, false))))
                 effects.push_back(store_->bound(sql::remove_wait(sql_, wait)));
         });
+        latest_owners_.clear();
         for (const auto& job : jobs) add_promise(job, effects);
         for (const auto& job : jobs) add_waits(job, known, effects);
         for (const auto& job : jobs) {
@@ -118,6 +119,30 @@ public:
                     "not wait for it: put the job group's name into the key",
                     owner::subject(one), group));
         }
+    }
+
+    // The insert of a promise is the only check of a reused id, because a read would cost every push a round trip.
+    std::optional<Error> explain(const Error& failure) override try {
+        if (failure.cause() != ErrorCause::duplicate) return std::nullopt;
+        std::vector<Promise> kept;
+        for_each_page(latest_owners_, [&](auto page) {
+            if (kept.empty())
+                kept = WorkflowSql::read_promises(
+                    store_->read(sql::select_promises(sql_, page, false)));
+        });
+        if (kept.empty()) return std::nullopt;
+        const auto repair = sql::raise_id_sequence(sql_);
+        return Error(
+            ErrorCode::schema,
+            fmt::format(
+                "the job would get the id {}, and replace the result that is kept for an earlier job: {}",
+                owner::subject(kept.front().owner),
+                repair
+                    ? "use each id once or, if the sequence was reset as by TRUNCATE, raise it above the old ids with: " +
+                          *repair
+                    : "give each job an id of its own"));
+    } catch (const Error&) {
+        return std::nullopt;
     }
 
     void committed() noexcept override { resolve_now(*store_, rechecks_); }
@@ -247,20 +272,21 @@ private:
         return known;
     }
 
-    void add_promise(const Job& job, Effects& effects) const {
+    void add_promise(const Job& job, Effects& effects) {
         const auto& plan = plan_of(job);
         if (!plan.marker.keep_result) return;
         const auto now = store_->now();
         effects.push_back(Store::insert(
-            sql_.replace_promises, Promise{
-                                       .owner = owner::of(owner::job, store_->key_of(job.id)),
-                                       .changed_at = now,
-                                       .keep = *plan.marker.keep_result,
-                                       .check_at = now + default_keep_result,
-                                       .ordinal = store_->next_serial(),
-                                       .job_group = plan.marker.job_group,
-                                       .queue = plan.queue,
-                                       .kind = plan.kind}));
+            sql_.new_promises,
+            Promise{
+                .owner = latest_owners_.emplace_back(owner::of(owner::job, store_->key_of(job.id))),
+                .changed_at = now,
+                .keep = *plan.marker.keep_result,
+                .check_at = now + default_keep_result,
+                .ordinal = store_->next_serial(),
+                .job_group = plan.marker.job_group,
+                .queue = plan.queue,
+                .kind = plan.kind}));
     }
 
     void add_waits(const Job& job, const Promises& known, Effects& effects) {
@@ -323,6 +349,7 @@ private:
     const Run* const pusher_ = run_of_open_step(store_->described().name());
     std::vector<Plan> plans_; // like Inserts::settings
     std::set<std::string> rechecks_;
+    Names latest_owners_; // of the promises that the last call of effects_for() adds
 };
 
 } // namespace

@@ -143,7 +143,7 @@ public:
 
 private:
     [[nodiscard]] const std::string& first_queue() const { return inserts_.settings.front().queue; }
-    [[nodiscard]] Error as_failure(const Error& error) const;
+    [[nodiscard]] Error as_failure(const Error& failure) const;
     void open_session();
     [[nodiscard]] PushEffects::Read schema_reader() const;
     void transact(const db::Database::Work& work, db::RunOptions limits);
@@ -305,7 +305,8 @@ PushResults PublisherCore::Push::unique(std::span<const std::string> keys) try {
     throw as_failure(error);
 }
 
-Error PublisherCore::Push::as_failure(const Error& error) const {
+Error PublisherCore::Push::as_failure(const Error& failure) const {
+    const Error error = (effects_ ? effects_->explain(failure) : std::nullopt).value_or(failure);
     const auto code = error.code() == ErrorCode::database ? ErrorCode::publish : error.code();
     const auto text =
         error.cause() == ErrorCause::missing_value

@@ -32,6 +32,8 @@ public:
         db::Transaction& in, std::span<const Job> jobs) = 0;
     // Throws Error if a unique push must not keep these existing jobs in place of its own.
     virtual void check_duplicates(db::Transaction& in, std::span<const Duplicate> kept) = 0;
+    // Called after the push has failed. Returns a better error if one of the effects was the cause.
+    [[nodiscard]] virtual std::optional<Error> explain(const Error& failure) = 0;
     // Not called if the application commits the transaction itself.
     virtual void committed() noexcept = 0;
 };

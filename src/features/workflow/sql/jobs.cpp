@@ -1,8 +1,11 @@
 #include "features/workflow/sql/jobs.hpp"
 
 #include "core/storage/sql/push/insert.hpp"
+#include "core/storage/sql/schema/column_types.hpp"
 #include "core/storage/sql/states/state_changes.hpp"
 #include "features/workflow/sql/fragments.hpp"
+
+#include <fmt/format.h>
 
 #include <bit>
 
@@ -87,6 +90,27 @@ Statement insert_death_hook(const WorkflowSql& w, const DeathHook& hook) {
     return t.statement(
         "INSERT INTO " + t.name + " (" + joined(names, ", ") + ") SELECT " +
         separated(values, ", ") + " FROM " + t.name + where({t.equals(Role::id, Parameter::id)}));
+}
+
+// MySQL never lowers the sequence below the table's ids, and SQLite takes the higher of the two.
+std::optional<std::string> raise_id_sequence(const WorkflowSql& w) {
+    const auto& t = w.table();
+    if (const auto* id = t.find(Role::id); id == nullptr || !is_integer(*id)) return std::nullopt;
+    const auto& control = w.control();
+    const auto highest = fmt::format(
+        "(SELECT max(CAST(substr(owner, 5) AS {})) FROM {} WHERE owner LIKE 'job:%' AND {})",
+        control.pick("bigint", "signed", "integer"), w.promises(), w.in_table());
+    if (control.kind() == db::Kind::postgres)
+        return fmt::format(
+            "SELECT setval(pg_get_serial_sequence({}, {}), greatest({}, (SELECT max({}) FROM {})))",
+            literal(t.name), literal(t.table.column(Role::id)), highest, t.id, t.name);
+    if (control.is_mysql())
+        return fmt::format(
+            "SET @repair = CONCAT({}, {} + 1); PREPARE repair FROM @repair; EXECUTE repair",
+            literal("ALTER TABLE " + t.name + " AUTO_INCREMENT = "), highest);
+    return fmt::format(
+        "DELETE FROM sqlite_sequence WHERE name = {0}; INSERT INTO sqlite_sequence VALUES ({0}, {1})",
+        literal(t.table.relation()), highest);
 }
 
 std::string select_former_dead_letters(const ControlSql& control, DeadLetterType type) {

@@ -27,6 +27,9 @@ namespace rowq::detail::sql {
 // Inserts the hook's job for the job Parameter::id. The columns that it does not copy have the
 // parameters of a push.
 [[nodiscard]] Statement insert_death_hook(const WorkflowSql& w, const DeathHook& hook);
+// The SQL with which an operator moves the sequence of ids past the jobs that have a row or a promise. Empty
+// if the ids are not integers.
+[[nodiscard]] std::optional<std::string> raise_id_sequence(const WorkflowSql& w);
 
 // See former_dead_letters.hpp. The values are those of the column is_table.
 enum class DeadLetterType : std::uint8_t { queue = 0, table = 1 };

@@ -34,7 +34,7 @@ WorkflowSql::WorkflowSql(ControlSql control, TableSpec table, Catalog catalog)
     : control_(std::move(control)), table_(std::move(table)), catalog_(std::move(catalog)) {
     const auto promise = promise_columns(), wait = wait_columns();
     add_promises = inserts(promises_, promise, 2, {});
-    replace_promises = inserts(promises_, promise, 2, NameList(promise).subspan(2));
+    new_promises = inserts(promises_, promise, 0, {});
     // An outcome in the job's dead-letter queue does not change its result. MySQL's assignments see
     // the earlier ones, so the column of the condition comes last.
     const auto incoming = [&](const char* column) {
@@ -62,13 +62,13 @@ WorkflowSql::WorkflowSql(ControlSql control, TableSpec table, Catalog catalog)
     replace_waits = inserts(waits_, wait, 3, NameList(wait).subspan(3));
 }
 
-// INSERT IGNORE, unlike an update that changes nothing, counts no row and takes only a shared lock.
+// Without a key, a conflict is an error. INSERT IGNORE, unlike an update that changes nothing, counts no row and takes only a shared lock.
 WorkflowSql::Inserts WorkflowSql::inserts(
     const std::string& table, NameList columns, std::size_t key_size, NameList updated,
     std::string_view condition) const {
     constexpr std::size_t max_rows = 128;
     const bool on_conflict = t_.dialect.capabilities().on_conflict,
-               ignores = !on_conflict && updated.empty();
+               ignores = !on_conflict && updated.empty() && key_size > 0;
     std::vector<std::string> assignments;
     for (const auto& column : updated)
         assignments.push_back(
@@ -76,9 +76,11 @@ WorkflowSql::Inserts WorkflowSql::inserts(
             : condition.empty()
                 ? fmt::format("{0} = VALUES({0})", column)
                 : fmt::format("{0} = IF({1}, VALUES({0}), {0})", column, condition));
-    auto conflict = control_.on_duplicate(
-        fmt::format("{}, table_name", fmt::join(columns.first(key_size), ", ")),
-        joined(assignments, ", "));
+    auto conflict =
+        key_size == 0 ? ""
+                      : control_.on_duplicate(
+                            fmt::format("{}, table_name", fmt::join(columns.first(key_size), ", ")),
+                            joined(assignments, ", "));
     if (on_conflict && !condition.empty()) conflict.append(" WHERE ").append(condition);
     auto text = fmt::format(
         "INSERT {}INTO {} ({}, table_name) VALUES", ignores ? "IGNORE " : "", table,

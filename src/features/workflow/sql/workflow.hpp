@@ -151,7 +151,7 @@ public:
     [[nodiscard]] Sql where_key(const Wait& wait) const;
 
     Inserts add_promises;     // keeps an existing row, which is then not counted as changed
-    Inserts replace_promises; // for a push: a row with this key is that of an earlier job
+    Inserts new_promises;     // for a push: fails if an earlier job with this id has left a row
     Inserts resolve_promises; // for a transition, unless it is one in the job's dead-letter queue
     Inserts add_waits; // keeps an existing row, but takes it over from an earlier job with this id
     Inserts replace_waits;

@@ -466,7 +466,12 @@ TEST_P(WrongHostClock, is_corrected_by_a_push_and_by_the_poll) {
 
 class ResultsOfReusedIds : public Endings {
 protected:
+    // A push refuses an id whose result is still kept.
+    void forget_result(const Id& id) {
+        session().run("DELETE FROM rowq_promises WHERE owner = 'job:" + to_string(id) + "'");
+    }
     void reuse(const Id& id, Text payload) {
+        forget_result(id);
         push(payload, {.columns = {{"id", id.integer()}, {"created_at", Clock().now() + 1h}}});
     }
     // A saga awaits a child, after the signal "go".
@@ -511,6 +516,7 @@ TEST_P(ResultsOfReusedIds, do_not_reach_the_job_that_has_pushed_the_earlier_one)
     client->send_signal(saga, "go");
     EXPECT_NE(value_of(saga).find("a later job has its id"), std::string::npos) << value_of(saga);
 
+    forget_result(50);
     reuse(saga, "saga 2");
     client->send_signal(saga, "go");
     EXPECT_EQ(value_of(saga), "child of saga 2") << "it inherits no wait";

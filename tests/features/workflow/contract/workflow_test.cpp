@@ -557,6 +557,25 @@ TEST_P(WorkflowsOnLeases, a_job_does_not_inherit_the_result_of_one_that_had_its_
         expect_error(ErrorCode::not_found, "no result", [&] { return push("c", {.after = {id}}); });
 }
 
+TEST_P(WorkflowsOnLeases, a_push_that_would_replace_a_result_fails_and_names_the_repair) {
+    work_on_graphs();
+    ASSERT_EQ(value_of(push("old")), "old");
+    workers.reset();
+    push("pending");
+    session().run(
+        of("TRUNCATE jobs RESTART IDENTITY", "DELETE FROM jobs; DELETE FROM sqlite_sequence",
+           "TRUNCATE jobs"));
+    const auto error = error_of([&] { push("new"); });
+    ASSERT_TRUE(error);
+    EXPECT_EQ(count(), 0);
+    EXPECT_EQ(value_of(1), "old");
+    constexpr std::string_view before_repair = "old ids with: ";
+    const auto repair = error->text().find(before_repair);
+    ASSERT_NE(repair, std::string::npos) << error->what();
+    session().run(error->text().substr(repair + before_repair.size()));
+    EXPECT_EQ(push("new"), Id(3));
+}
+
 TEST_P(WorkflowsOnLeases, a_handler_cannot_make_its_job_look_cancelled_or_expired) {
     work([](Text job) { throw JobFailure(job, dead_letter()); });
     for (const auto* error : {"cancelled by an operator", "expired before it started"}) {

@@ -34,7 +34,7 @@ bool Feature::lacks_control_tables(std::string_view table) const {
     return agent != nullptr && !agent->has_control_tables();
 }
 
-void Feature::check(const broker::Consumers&) {
+void Feature::check(const broker::Consumers& consumers) {
     if (!core_.options().use_control_tables) {
         if (declared_.empty()) return;
         throw Error(
@@ -44,6 +44,8 @@ void Feature::check(const broker::Consumers&) {
     for (const auto& [table, poll] : core_.polls()) {
         Schema schema(*core_.database(), table);
         static_cast<void>(compatible_version(schema));
+        const auto table_of = [](const auto& consumer) { return consumer->config().table.name(); };
+        if (std::ranges::count(consumers, table, table_of) > 0) require_right_to_obey(schema);
     }
     for (const auto& [table, all] : declared_) check_declarations(table, all);
 }

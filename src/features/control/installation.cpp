@@ -1,5 +1,6 @@
 #include "features/control/installation.hpp"
 
+#include "core/engine/preflight/registration.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "features/control/shared_state.hpp"
 #include "features/control/sql/migrations.hpp"
@@ -121,6 +122,31 @@ Installation inspect(Schema& schema) {
         found.gap =
             fmt::format("the control tables have not reached version {}", sql::schema_version);
     return found;
+}
+
+// For a user whose grants name single tables, MySQL's error is the same whether a table is denied or missing.
+// The standard table always comes with the control tables.
+void require_right_to_obey(Schema& schema) {
+    const auto access = schema.locate(sql::pauses_table);
+    const auto is_hidden_but_expected = [&] {
+        return is_hidden(schema, sql::pauses_table) &&
+               (inspect(schema).exists || is_standard_table(schema.job_table_catalog()));
+    };
+    if (access == TableAccess::readable ||
+        (access == TableAccess::missing && !is_hidden_but_expected()))
+        return;
+    throw Error(
+        ErrorCode::schema,
+        fmt::format(
+            "the database user may not read rowq's control tables, so this worker would ignore pauses, limits "
+            "and cancel requests: {}{}; a C++ program can instead accept that with use_control_tables(false)",
+            access == TableAccess::missing
+                ? fmt::format(
+                      "run \"{}\" if they are missing, and ",
+                      preflight::command_for("migrate", schema.job_table()))
+                : "",
+            schema.statements().grant_shared_state()),
+        {.table = schema.job_table(), .cause = ErrorCause::permission_denied});
 }
 
 MigrateResult migrate(Schema& schema) try {

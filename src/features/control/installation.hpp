@@ -17,6 +17,8 @@ struct Installation {
 // for them. The version is 0 if none is recorded, and empty if its table is missing or unreadable.
 [[nodiscard]] std::optional<int> compatible_version(Schema& schema);
 [[nodiscard]] Installation inspect(Schema& schema);
+// Throws `schema` if a worker would ignore pauses and limits, because its user may not read them.
+void require_right_to_obey(Schema& schema);
 
 // See the functions of the same names in <rowq/control.hpp>.
 MigrateResult migrate(Schema& schema);

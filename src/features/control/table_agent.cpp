@@ -255,11 +255,10 @@ void TableAgent::lose_control_tables(const Error& error) {
                     "the database user may read only some of rowq's control tables ({}): {}",
                     error.text(), shared_.grants()),
                 {.cause = ErrorCause::permission_denied});
-        if (!has_directives_) apply({}); // ends a wait for a restore
         return warn_once(
             "read", fmt::format(
                         "the database user may not read rowq's control tables, so this process "
-                        "ignores pause, resume, cancel and new limits: {}",
+                        "keeps to its present pauses and limits, and notices no cancel request: {}",
                         shared_.grants()));
     }
     warn_once(

@@ -2,6 +2,7 @@
 #include "support/matrix.hpp"
 
 #include <rowq/control.hpp>
+#include <rowq/standard_table.hpp>
 
 #include <sys/fsuid.h>
 #include <unistd.h>
@@ -123,18 +124,35 @@ TEST_P(PrivilegesForAdvisoryLocks, default_lock_key_needs_the_registration) {
     EXPECT_NE(error_with_default_key(url_).find("GRANT SELECT"), std::string::npos);
 }
 
-TEST_P(PrivilegesOnPostgres, a_wait_for_a_restore_ends_without_the_control_tables) {
+TEST_P(PrivilegesOnPostgres, a_worker_that_is_denied_the_control_tables_does_not_start) {
+    add({.id = 1});
+    Broker owner = broker();
+    migrate(owner, {.table = "jobs"});
+    session().run("GRANT ALL ON jobs TO " + role_ + "; GRANT SELECT ON rowq_tables TO " + role_);
+    const auto error = refused(url_, {}, "dead");
+    for (const char* part : {"GRANT", "use_control_tables(false)"})
+        EXPECT_NE(error.find(part), std::string::npos) << error;
+    Broker worker(url_, options().use_control_tables(false));
+    open(worker, {}, "dead");
+    worker.start();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
+}
+
+// A restore grants the privileges last.
+TEST_P(PrivilegesOnPostgres, a_wait_for_a_restore_lasts_until_the_control_tables_are_granted) {
     add({.id = 1});
     Broker owner = broker();
     migrate(owner, {.table = "jobs"});
     session().run(
-        "GRANT ALL ON jobs TO " + role_ +
-        "; ALTER TABLE rowq_pauses DROP CONSTRAINT rowq_pauses_pkey");
+        "GRANT ALL ON jobs, rowq_tables TO " + role_ + "; ALTER TABLE rowq_pauses RENAME TO later");
     Broker worker(url_, options());
     open(worker, {}, "dead");
     worker.start();
-    ASSERT_TRUE(worker.health().subscriptions.at(0).paused);
-    session().run("ALTER TABLE rowq_pauses ADD PRIMARY KEY (table_name, queue)");
+    session().run("ALTER TABLE later RENAME TO rowq_pauses");
+    ASSERT_TRUE(
+        eventually([&] { return recorder->has_said(BrokerEvent::Type::warning, "may not read"); }));
+    EXPECT_TRUE(worker.health().subscriptions.at(0).paused);
+    session().run("GRANT ALL ON ALL TABLES IN SCHEMA public TO " + role_);
     EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
 }
 
@@ -169,6 +187,35 @@ TEST_P(PrivilegesOnMysql, error_lists_all_missing_privileges) {
         "REVOKE SELECT ON " + name + ".* FROM " + user + "@'%'; GRANT SELECT ON " + name +
         ".jobs TO " + user + "@'%'");
     EXPECT_NE(error_with_default_key(as_user).find("GRANT SELECT"), std::string::npos);
+    session().run("DROP USER " + user + "@'%'");
+}
+
+TEST_P(PrivilegesOnMysql, the_standard_table_requires_control_tables_that_may_be_hidden) {
+    Broker owner = broker();
+    const auto standard =
+        create_standard_table(owner, {.claim = strategy(), .lock_key = advisory() ? "k{id}" : ""});
+    const std::string name = session().one("SELECT DATABASE()");
+    const std::string user = name.substr(name.size() - std::min<std::size_t>(name.size(), 30));
+    const auto grant = [&](const std::string& table) {
+        session().run("GRANT ALL ON " + name + "." + table + " TO " + user + "@'%'");
+    };
+    session().run("CREATE USER " + user + "@'%' IDENTIFIED BY 'p'");
+    grant("jobs");
+    grant("rowq_jobs");
+    const std::string url = database().url();
+    const std::string as_user =
+        url.substr(0, url.find("://") + 3) + user + ":p" + url.substr(url.find('@'));
+    const auto is_refused = [&](const Table<void>& table, bool uses_control_tables = true) {
+        Broker worker(as_user, options().use_control_tables(uses_control_tables));
+        worker.subscribe(table, "q", [](const std::string&) {});
+        const auto error = start_error(worker);
+        return error && error->text().find("ignore pauses") != std::string::npos;
+    };
+    EXPECT_TRUE(is_refused(standard));
+    EXPECT_FALSE(is_refused(standard, false));
+    EXPECT_FALSE(is_refused(jobs())) << "nothing shows that there are control tables";
+    grant("rowq_workers");
+    EXPECT_TRUE(is_refused(jobs()));
     session().run("DROP USER " + user + "@'%'");
 }
 

@@ -21,12 +21,12 @@ namespace rowq::native {
     return static_cast<sqlite3*>(detail::native_handle(tx, "sqlite3"));
 }
 
-/// Makes it safe for another copy of the SQLite library in this process, such as a language
-/// runtime's, to open the same files as rowq. Without this call, the two copies lose commits.
+/// Makes it safe for this process to copy the database's files, or to open them with another copy of
+/// the SQLite library. rowq does this by itself when it connects, unless your program already has a
+/// connection. In such a program, call it before the first one.
 ///
 /// It replaces the open(), close() and fcntl() of the copy that rowq links, for all users of that
-/// copy and for the rest of the process's life. Call it before that copy's first connection, while
-/// no other thread opens one. Once it has succeeded, further calls do nothing and are thread safe.
+/// copy and for the rest of the process's life. Further calls do nothing. Thread safe.
 ///
 /// @throws Error `invalid_config` if the system has no open file description locks, or if rowq's
 ///   copy has open connections or lacks the memory statistics that would show them.

@@ -3,8 +3,6 @@
 #include "support/child.hpp"
 #include "support/sqlite_files.hpp"
 
-#include <rowq/native/sqlite.hpp>
-
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -71,15 +69,6 @@ TEST_F(SqliteProcesses, lock_timeout_names_the_holding_process) {
         std::string::npos)
         << error->text();
     busy.signal(SIGKILL);
-    write(*database, "INSERT INTO left_rows VALUES(NULL)");
-}
-
-// The Python tests cover a copy that is isolated, beside Python's own.
-TEST_F(SqliteProcesses, a_copy_of_sqlite_with_open_connections_cannot_be_isolated) {
-    create_tables();
-    const auto error = error_of(native::isolate_sqlite_locks);
-    ASSERT_TRUE(error);
-    EXPECT_EQ(error->code(), ErrorCode::invalid_config);
     write(*database, "INSERT INTO left_rows VALUES(NULL)");
 }
 

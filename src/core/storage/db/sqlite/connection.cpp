@@ -220,6 +220,7 @@ bool SqliteConnection::try_begin(clock::time_point until) {
 }
 
 bool SqliteConnection::try_commit(clock::time_point until) {
+    handle_.keep_checkpoints_locked();
     handle_.timeouts().set(until);
     const int code = step_control(control().commit);
     if (code == SQLITE_DONE) return true;

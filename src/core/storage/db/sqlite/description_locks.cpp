@@ -1,10 +1,12 @@
 #include "core/storage/db/sqlite/description_locks.hpp"
 
 #include "core/foundation/base/never_destroyed.hpp"
+#include "core/foundation/base/unique_handle.hpp"
 
 #include <rowq/error.hpp>
 #include <rowq/native/sqlite.hpp>
 
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <sqlite3.h>
@@ -257,33 +259,50 @@ bool sqlite_is_unused() noexcept {
     return counts;
 }
 
-[[noreturn]] void fail_to_isolate(const std::string& why) {
-    throw Error(
-        ErrorCode::invalid_config,
-        "two copies of SQLite in one process would break each other's locks and lose data, and "
-        "rowq cannot isolate its copy because " +
-            why + "; link everything to one shared libsqlite3, or use a database server");
-}
-
-void replace_system_calls() {
-    if (!has_description_locks) fail_to_isolate("this system has no open file description locks");
-    sqlite3_vfs* const vfs = sqlite3_vfs_find("unix");
-    if (vfs == nullptr) fail_to_isolate("it has no VFS named unix");
-    // The POSIX locks of an existing connection could no longer be released.
-    if (!sqlite_is_unused()) fail_to_isolate("it may already have open connections");
-    prepare_description_locks_for_fork();
-    // All of SQLite's unix VFSs share one table of system calls.
-    vfs->xSetSystemCall(vfs, "open", reinterpret_cast<sqlite3_syscall_ptr>(&open_for_sqlite));
-    vfs->xSetSystemCall(vfs, "close", reinterpret_cast<sqlite3_syscall_ptr>(&close_for_sqlite));
-    vfs->xSetSystemCall(vfs, "fcntl", reinterpret_cast<sqlite3_syscall_ptr>(&fcntl_for_sqlite));
+// SQLite keeps calling the replacements after a host has unloaded the plugin that contains rowq.
+void keep_this_code_loaded() noexcept {
+    Dl_info found{};
+    if (::dladdr(reinterpret_cast<void*>(&open_for_sqlite), &found) != 0)
+        static_cast<void>(::dlopen(found.dli_fname, RTLD_LAZY | RTLD_NOLOAD | RTLD_NODELETE));
 }
 
 } // namespace
 
 void prepare_description_locks_for_fork() { static_cast<void>(LockableFiles::instance()); }
 
+// A new connection first takes memory, and then SQLite's main mutex to find its VFS. So one that another thread is
+// opening is either seen here, or opens its file after the calls have been replaced.
+std::string_view try_to_isolate_locks() {
+    if (!has_description_locks) return "this system has no open file description locks";
+    sqlite3_vfs* const vfs = sqlite3_vfs_find("unix");
+    if (vfs == nullptr) return "it has no VFS named unix";
+    prepare_description_locks_for_fork();
+    static constinit bool is_isolated = false; // guarded by that mutex
+    {
+        const UniqueHandle<sqlite3_mutex, sqlite3_mutex_leave> held(
+            sqlite3_mutex_alloc(SQLITE_MUTEX_STATIC_MAIN));
+        sqlite3_mutex_enter(held.get());
+        if (is_isolated) return {};
+        // The POSIX locks of an existing connection could no longer be released.
+        if (!sqlite_is_unused()) return "it may already have open connections";
+        // All of SQLite's unix VFSs share one table of system calls.
+        vfs->xSetSystemCall(vfs, "open", reinterpret_cast<sqlite3_syscall_ptr>(&open_for_sqlite));
+        vfs->xSetSystemCall(vfs, "close", reinterpret_cast<sqlite3_syscall_ptr>(&close_for_sqlite));
+        vfs->xSetSystemCall(vfs, "fcntl", reinterpret_cast<sqlite3_syscall_ptr>(&fcntl_for_sqlite));
+        is_isolated = true;
+    }
+    keep_this_code_loaded();
+    return {};
+}
+
 } // namespace rowq::detail::db
 
 void rowq::native::isolate_sqlite_locks() {
-    [[maybe_unused]] static const bool replaced = (detail::db::replace_system_calls(), true);
+    const std::string obstacle(detail::db::try_to_isolate_locks());
+    if (obstacle.empty()) return;
+    throw Error(
+        ErrorCode::invalid_config,
+        "two copies of SQLite in one process would break each other's locks and lose data, and "
+        "rowq cannot isolate its copy because " +
+            obstacle + "; link everything to one shared libsqlite3, or use a database server");
 }

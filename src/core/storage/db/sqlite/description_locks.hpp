@@ -1,4 +1,4 @@
-// Lets another copy of the SQLite library use the same database files in the same process.
+// Lets a backup, or another copy of the SQLite library, open the same database files in the same process.
 //
 // SQLite takes POSIX locks, which belong to the process. That breaks two copies in two ways:
 //
@@ -17,7 +17,12 @@
 // The cost is one more descriptor for each open file, and a lookup under a mutex for each lock.
 #pragma once
 
+#include <string_view>
+
 namespace rowq::detail::db {
+
+// Replaces those calls unless that has been done. Returns why it cannot, or an empty text. Thread safe.
+[[nodiscard]] std::string_view try_to_isolate_locks();
 
 // Registers the fork handlers of the replaced calls, once. SQLite makes those calls while it holds
 // its own mutexes, so call this before registering a handler that locks them: fork() runs the

@@ -210,6 +210,7 @@ SqliteHandle::SqliteHandle(const SqliteUrl& url, Use use, SqliteLimits limits)
 void SqliteHandle::open(const SqliteUrl& url) {
     if (sqlite3_threadsafe() == 0)
         throw cannot_open(name_, "the SQLite library was built without thread safety");
+    static_cast<void>(try_to_isolate_locks());
     const char* const path = in_memory_ ? ":memory:" : url.path.c_str();
     const int flags = open_flags(url.mode, is_writer()) | SQLITE_OPEN_NOMUTEX;
     sqlite3* raw = nullptr;
@@ -240,14 +241,31 @@ void SqliteHandle::prepare_for_writing() {
                    "the URL");
     set_write_ahead_log();
     pragma(writer_cache);
+    lock_checkpoints();
 }
 
-void SqliteHandle::allow_writes() { check_opened(pragma("PRAGMA query_only = 0")); }
+// Takes over the size of the log that SQLite, or an on-connect hook, has set for automatic checkpoints.
+void SqliteHandle::lock_checkpoints() {
+    if (!LockedCheckpoints::are_needed()) return;
+    std::string pages;
+    check_opened(pragma("PRAGMA wal_autocheckpoint", &pages));
+    if (!checkpoints_)
+        checkpoints_.emplace(db_.get(), std::stoi(pages));
+    else if (checkpoints_->attach())
+        checkpoints_->set_pages(std::stoi(pages));
+}
+
+void SqliteHandle::allow_writes() {
+    keep_checkpoints_locked(); // or the reset after a handler would look like the hook's setting
+    check_opened(pragma("PRAGMA query_only = 0"));
+}
 
 void SqliteHandle::restore_required_settings() {
     timeouts_.attach(db_.get()); // setting busy_timeout replaces the busy handler
     check_opened(pragma(is_writer() ? "PRAGMA query_only = 0" : "PRAGMA query_only = 1"));
-    if (is_writer() && !in_memory_) set_write_ahead_log();
+    if (!is_writer() || in_memory_) return;
+    set_write_ahead_log();
+    lock_checkpoints();
 }
 
 // Enables WAL mode. Needs its own retry loop, because SQLite does not always call the busy handler

@@ -3,6 +3,7 @@
 
 #include "core/foundation/base/unique_handle.hpp"
 #include "core/foundation/runtime/timeline.hpp"
+#include "core/storage/db/sqlite/checkpoints.hpp"
 #include "core/storage/db/sqlite/url.hpp"
 
 #include <rowq/error.hpp>
@@ -82,7 +83,10 @@ public:
     SqliteHandle& operator=(const SqliteHandle&) = delete;
 
     [[nodiscard]] sqlite3* get() const noexcept { return db_.get(); } // null after close()
-    void close() noexcept { db_.reset(); }
+    void close() noexcept {
+        checkpoints_.reset();
+        db_.reset();
+    }
     [[nodiscard]] bool is_writer() const noexcept { return use_ == Use::writer; }
 
     // How errors refer to the database.
@@ -109,6 +113,11 @@ public:
     // undoes an earlier commit that has waited. Call outside a transaction.
     void skip_syncs(bool on);
 
+    // Call before each commit, because a handler may have set wal_autocheckpoint; see LockedCheckpoints.
+    void keep_checkpoints_locked() noexcept {
+        if (checkpoints_) checkpoints_->attach();
+    }
+
     // Turns enforcement of foreign keys on or off. Call outside a transaction.
     void enforce_foreign_keys(bool on);
 
@@ -128,11 +137,13 @@ private:
     void send_synchronous(int level);
     void prepare_for_writing();
     void set_write_ahead_log();
+    void lock_checkpoints();
     void check_opened(int code) const;
 
     std::optional<SimulatedTimeVfs> vfs_; // must outlive db_
     SqliteTimeouts timeouts_;             // must outlive db_, whose callbacks use it
     UniqueHandle<sqlite3, sqlite3_close_v2> db_;
+    std::optional<LockedCheckpoints> checkpoints_;
     const std::string name_;
     const Use use_;
     const bool in_memory_;

@@ -261,6 +261,8 @@ detail::sql::InitOptions set_up_table(Broker& broker, const StandardTableOptions
     if (!result.warning.empty()) warn_about_table(broker, options.name, result.warning);
     warn_about_setup(broker, options.name);
     if (is_new || !(options.upgrade || options.key_index)) return result.existing;
+    if (options.upgrade)
+        detail::admin::TableUpgrade(*database, wanted, lock_timeout).add_triggers();
     return detail::admin::upgrade_table(*database, wanted, lock_timeout);
 }
 

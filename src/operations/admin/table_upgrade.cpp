@@ -3,6 +3,7 @@
 #include "core/engine/preflight/topology.hpp"
 #include "core/storage/db/pool.hpp"
 #include "operations/sql/create_table.hpp"
+#include "operations/sql/sqlite/due_times.hpp"
 
 #include <array>
 #include <utility>
@@ -36,6 +37,13 @@ void TableUpgrade::add_indexes() {
         if (concurrent && !sql::has_index_of(dialect_, schema_.job_table_catalog(), ddl))
             run_outside_transaction(concurrent->repair);
     }
+}
+
+void TableUpgrade::add_triggers() {
+    if (database_.kind() != db::Kind::sqlite) return;
+    for (const auto& ddl :
+         sql::due_time_triggers_ddl(dialect_, TableSpec(sql::init_description(options_))))
+        schema_.alter(ddl);
 }
 
 void TableUpgrade::adapt_to_cluster() {

@@ -17,6 +17,8 @@ public:
 
     void add_columns();
     void add_indexes();
+    // On SQLite, these may reject what the application has been inserting, so call it only when asked to upgrade.
+    void add_triggers();
     // Rebuilds the table if Galera needs another index of unique keys; see cluster_index_ddl().
     void adapt_to_cluster();
 

@@ -4,6 +4,7 @@
 #include "core/storage/sql/schema/recommended_indexes.hpp"
 #include "core/storage/sql/text.hpp"
 #include "features/unique/sql/unique_keys.hpp"
+#include "operations/sql/sqlite/due_times.hpp"
 
 #include <rowq/table.hpp>
 
@@ -98,7 +99,12 @@ std::vector<std::string> sqlite_create_table(const Dialect& dialect, const InitO
         dialect, options,
         {"id INTEGER PRIMARY KEY AUTOINCREMENT", "TEXT", "INTEGER", "TEXT",
          "(strftime('%Y-%m-%d %H:%M:%f000', 'now'))", "TEXT", "'{}'", "TEXT", "BLOB"});
-    return with_init_indexes(text + "\n)", dialect, options);
+    auto statements = with_init_indexes(text + "\n)", dialect, options);
+    if (!options.exists)
+        std::ranges::move(
+            due_time_triggers_ddl(dialect, TableSpec(init_description(options))),
+            std::back_inserter(statements));
+    return statements;
 }
 
 } // namespace

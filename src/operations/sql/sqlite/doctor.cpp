@@ -3,6 +3,8 @@
 
 #include "core/foundation/base/never_destroyed.hpp"
 #include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/sql/claims/predicates.hpp"
+#include "operations/sql/sqlite/due_times.hpp"
 
 #include <fmt/format.h>
 
@@ -37,16 +39,43 @@ Probe sqlite_bloat() {
         .reads_table = true};
 }
 
+// One finding for each form of time.
+Probe sqlite_misread_due_times(const TableSql& t) {
+    const auto due_at = t.column(Role::due_at);
+    const bool is_epoch = t.table.time(Role::due_at).is_epoch;
+    const auto rows = t.statement(where(
+        {is_pending(t),
+         is_epoch ? "typeof(" + due_at + ") IN ('text', 'blob')" : is_misread_time(due_at)}));
+    return {
+        .problem = {.check = "due_times", .code = "misread_due_time"},
+        .severity = Severity::error,
+        .message = "some due times have another form than their column, so their jobs run early, "
+                   "late or never",
+        .facts = {{"form", "rowq_form"}, {"jobs", "rowq_count"}, {"example", "rowq_example"}},
+        .fix = literal(
+            is_epoch
+                ? "write and convert them as whole numbers since 1970, as with unixepoch(text)"
+                : "write and convert them with datetime(text), or datetime(seconds, 'unixepoch')"),
+        .from = fmt::format(
+            "(SELECT CASE WHEN substr({0}, 11, 1) = 'T' THEN 'a T before the time'"
+            " WHEN {0} NOT GLOB '*[^0-9.]*' THEN 'a number' ELSE 'other text, or an offset' END AS rowq_form,"
+            " count(*) AS rowq_count, substr(quote(min({0})), 1, 40) AS rowq_example FROM {1}{2} GROUP BY 1)",
+            due_at, t.name, rows.text()),
+        .reads_table = true};
+}
+
 class SqliteDoctorSql final : public DoctorSql {
 public:
-    std::vector<Probe> probes(const TableSql&, const DoctorOptions&) const override {
-        return {
+    std::vector<Probe> probes(const TableSql& t, const DoctorOptions&) const override {
+        std::vector all{
             sqlite_bloat(),
             sqlite_synchronous(
                 0, Severity::warning, "a power failure can corrupt the database and lose jobs"),
             sqlite_synchronous(
                 1, Severity::info,
                 "a power failure can lose the latest jobs or bring finished ones back")};
+        if (t.has(Role::due_at)) all.push_back(sqlite_misread_due_times(t));
+        return all;
     }
 
     std::vector<std::string> table_lock_tests(const TableSql& t) const override {

@@ -16,8 +16,10 @@ function(rowq_example source)   # rowq_example(source libraries..)
     set_target_properties(rowq_example_${name} PROPERTIES
         OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/examples)
     set(library rowq::rowq)
-    if(name STREQUAL "existing_table")   # shows that the core is enough for a table of your own
+    if(name MATCHES "^(existing_table|status_table|timed_tasks)$")   # the core is enough for a table of your own
         set(library rowq::core)
+    endif()
+    if(name STREQUAL "existing_table")
         add_test(NAME example.has_only_the_core
             COMMAND ${PROJECT_SOURCE_DIR}/tests/package/has_only_the_core $<TARGET_FILE:rowq_example_${name}>)
     endif()

@@ -37,7 +37,8 @@ struct CustomSql {
     /// that is missing from the result is a decode error.
     StringField fetch = {};
 
-    /// The statement that acks a job. It must delete, mark or archive the row to prevent claims.
+    /// The statement that acks a job. It must delete, mark or archive the row to prevent claims. Or
+    /// it moves the `due_at` column forward, which also starts the row's attempts afresh.
     StringField ack = {};
     /// The statement that settles a dropped job. Default: the same as `ack`.
     StringField drop = {};

@@ -52,7 +52,7 @@ public:
     [[nodiscard]] const Id& id() const { return state().content.id; }
 
     /// Returns the attempt number, starting at 1. Without an `attempt` column, this is the
-    /// subscription's own count if it has max_attempts(), and otherwise 0.
+    /// subscription's own count.
     [[nodiscard]] int attempt() const { return state().content.attempt; }
 
     /// Returns the queue name, or an empty string if the table has no queue column.

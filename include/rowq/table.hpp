@@ -379,6 +379,7 @@ public:
 
     /// Sets a nullable column for the worker that has leased the job: "host:pid", or the process id
     /// in an integer column. In a table with a status(), it also records who finished the job.
+    /// It needs a lease column, unless that status has no value for running jobs.
     [[nodiscard]] constexpr Table locked_by(std::string_view column) const {
         return with(detail::Role::locked_by, column, true);
     }

@@ -135,7 +135,7 @@ TEST_P(Adopt, hides_no_job_that_is_reset_to_pending) {
     EXPECT_EQ(questions(), (Subjects{"completed_at", "worker_id"}));
     EXPECT_EQ(toml_.find("where = \""), std::string::npos) << toml_;
     sql("UPDATE t SET status = 'pending' WHERE id = 3");
-    EXPECT_EQ(work_with({{"worker_id", "locked_by"}}), "123");
+    EXPECT_EQ(work_with({}), "123");
 }
 
 TEST_P(Adopt, gives_no_role_that_a_name_only_suggests) {

@@ -109,6 +109,9 @@ private:
     [[nodiscard]] const Setting* settled(std::string_view key) const {
         return find_role(proposal_.settings, key);
     }
+    [[nodiscard]] static bool is_named_like_worker(Evidence c) {
+        return c.is_named({"lockedby", "workerid"});
+    }
     [[nodiscard]] bool has_status(const char* state) const {
         return status_ != nullptr && settled("status")->value.contains(state);
     }
@@ -121,19 +124,6 @@ private:
         proposal_.settings.push_back(make ? make(*found.front()) : role_for(key, *found.front()));
         std::erase(open_, found.front());
         return found.front();
-    }
-
-    // Whether the column is set in a sampled row that has this state of the settled status.
-    [[nodiscard]] bool is_set_when(Evidence column, const char* state) const {
-        if (!has_status(state)) return false;
-        const auto& wanted = settled("status")->value.at(state);
-        for (std::size_t row = 0; row < column.cells.size(); ++row) {
-            const auto cell = status_->cells[row].value_or("");
-            const bool matches =
-                wanted.is_boolean() ? wanted == (cell == "true" || cell == "1") : wanted == cell;
-            if (matches && column.cells[row]) return true;
-        }
-        return false;
     }
 
     void settle_id() {
@@ -221,8 +211,12 @@ private:
                        {"lockeduntil", "leaseduntil", "leaseuntil", "lockexpiresat",
                         "leaseexpiresat"});
         });
+        // Beside a column for the worker, it may be the start of a lease.
+        const bool may_start_lease =
+            settled("locked_until") == nullptr && !candidates(is_named_like_worker).empty();
         settle("started_at", [&](Evidence c) {
-            return is_past_event(c) && has_status("running") && c.is_named({"startedat"});
+            return is_past_event(c) && has_status("running") && c.is_named({"startedat"}) &&
+                   !may_start_lease;
         });
         // Beside a status, an end time would hide a job that is reset to pending and keeps the time.
         if (may_have_status_) return;
@@ -276,9 +270,8 @@ private:
         });
         // Unless another column says so, an owner may be what holds a job, and an error what ends it.
         settle("locked_by", [&](Evidence c) {
-            return is_free_text(c) && c.starts_null() && c.is_named({"lockedby", "workerid"}) &&
-                   (settled("locked_until") != nullptr ||
-                    (has_status("running") && !is_set_when(c, "pending")));
+            return is_free_text(c) && c.starts_null() && is_named_like_worker(c) &&
+                   settled("locked_until") != nullptr;
         });
         settle(
             "last_error",

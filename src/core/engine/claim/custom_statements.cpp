@@ -36,6 +36,9 @@ sql::CustomStatements custom_statements(
         if (!text.empty())
             statements.settlements.at(static_cast<std::size_t>(kind)) = build(text, known);
     }
+    if (!(custom.ack.empty() && custom.drop.empty()) && table.has(Role::attempt) &&
+        table.has(Role::due_at))
+        statements.restart_attempts = sql::restart_attempts(dialect, table, catalog);
     const std::array of_renewal{
         sql::NamedParameter{"id", Parameter::id},
         sql::NamedParameter{"token", Parameter::token, table.time(Role::locked_until)},
@@ -77,6 +80,19 @@ const sql::Statement* custom_settlement(const Queue& queue, const Settlement& se
     return settlement.unstarted || settlement.change || !custom ? nullptr : &*custom;
 }
 
+std::optional<db::Call> call_after_custom_settlement(
+    const Queue& queue, const Content& content, const Settlement& settlement) {
+    const auto& restart = queue.plan.custom.restart_attempts;
+    const bool ends_job =
+        settlement.kind == Outcome::Type::ack || settlement.kind == Outcome::Type::drop;
+    if (!restart || !ends_job || custom_settlement(queue, settlement) == nullptr)
+        return std::nullopt;
+    auto inputs = queue.inputs();
+    inputs.id = content.id;
+    inputs.due_at = content.due_at.value_or(Timestamp());
+    return query::bind(*restart, inputs);
+}
+
 bool confirms_token(const Queue& queue, const Settlement& settlement) noexcept {
     return queue.table.strategy() == ClaimStrategy::lease &&
            custom_settlement(queue, settlement) != nullptr;
@@ -97,6 +113,7 @@ bool settle_with_custom_sql(
             ErrorCode::database,
             "the custom statement for the job's outcome neither changed nor returned a row "
             "and was rolled back; check its WHERE clause");
+    if (const auto call = call_after_custom_settlement(queue, content, settlement)) run(*call);
     return true;
 }
 

@@ -22,6 +22,10 @@ void run_custom_fetch(
 [[nodiscard]] const sql::Statement* custom_settlement(
     const Queue& queue, const Settlement& settlement) noexcept;
 
+// Returns what must follow that statement in its transaction, if anything; see sql::restart_attempts().
+[[nodiscard]] std::optional<db::Call> call_after_custom_settlement(
+    const Queue& queue, const Content& content, const Settlement& settlement);
+
 // Whether this is a custom settlement of a leased job. Custom SQL does not check the lease token,
 // so rowq must verify it and clear the lease first.
 [[nodiscard]] bool confirms_token(const Queue& queue, const Settlement& settlement) noexcept;

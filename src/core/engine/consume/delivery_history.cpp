@@ -147,6 +147,8 @@ bool DeliveryHistory::record_locked(
                 job.id(), backoff_.min_attempt(job.id(), job.fingerprint()), now);
         return custom_sql || decision.outcome->delay() < RedeliveryBackoff::first_delay;
     }
+    if (custom_sql && kind != Type::dead_letter)
+        backoff_.record_due_time(job.id(), job.content.due_at, now);
     // Custom SQL may leave the job due, and another subscription may move a dead letter back.
     const bool may_return = kind == Type::dead_letter || custom_sql;
     if (may_return)

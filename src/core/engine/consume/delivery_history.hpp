@@ -50,7 +50,7 @@ public:
     // The attempt and outcome of the job's previous delivery, if a failover or deadlock undid it.
     [[nodiscard]] std::optional<PendingOutcome> take_pending_outcome(const Job& job);
 
-    // Gives the job its attempt number, if max_attempts needs one and the table has none.
+    // Gives the job its attempt number, if the table has none.
     void assign_attempt(Job& job) const;
 
     struct History {
@@ -87,7 +87,7 @@ private:
 
     const claim::Queue& queue_;
     bool has_max_attempts_;
-    bool counts_in_memory_ = has_max_attempts_ && !queue_.table.has(Role::attempt);
+    bool counts_in_memory_ = !queue_.table.has(Role::attempt);
     const Reporter& reporter_;
     mutable std::mutex mutex_;                                     // guards what follows
     std::unordered_map<Id, int> recent_attempts_, older_attempts_; // if counts_in_memory_

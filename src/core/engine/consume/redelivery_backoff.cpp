@@ -13,6 +13,12 @@ bool RedeliveryBackoff::record_return(const Id& id, Time now) {
     return delayed_returns == 1;
 }
 
+void RedeliveryBackoff::record_due_time(const Id& id, std::optional<Timestamp> due_at, Time now) {
+    History& job = history(id, now);
+    if (due_at > job.due_at) job = {};
+    job.due_at = due_at;
+}
+
 bool RedeliveryBackoff::record_conflict(const Id& id, Time now) {
     return ++history(id, now).conflicts > free_conflicts;
 }

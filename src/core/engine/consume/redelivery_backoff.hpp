@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -40,6 +41,9 @@ public:
     // Counts an immediate redelivery. After `undelayed_returns` of them, claims skip the job
     // for a growing delay. Returns true the first time that happens.
     bool record_return(const Id& id, Time now);
+
+    // Drops the history of a job whose due time has moved forward since the last call, as that of a timed task does.
+    void record_due_time(const Id& id, std::optional<Timestamp> due_at, Time now);
 
     // Records a conflict with another transaction. Returns whether it costs an attempt.
     [[nodiscard]] bool record_conflict(const Id& id, Time now);
@@ -91,6 +95,7 @@ private:
         int min_attempt = 0;
         std::size_t fingerprint = 0;
         bool rejected = false;
+        std::optional<Timestamp> due_at;
     };
     enum class Exclusion : std::uint8_t { delayed, skipped };
 

@@ -52,6 +52,19 @@ Findings check_options(const Request& request, db::Kind kind) {
                 fmt::format("the weight of partition key \"{}\" is {}", key, weight),
                 fmt::format("choose a weight from 1 to {}", max_key_weight));
     }
+    // Without a lease, only the end of a job with a status writes the column.
+    if (table.has(Role::locked_by) && table.strategy() != ClaimStrategy::lease &&
+        (!table.has(Role::status) || table.has(Status::running)))
+        reject(
+            fmt::format(
+                "nobody would see the worker of a running job in column \"{}\", because only a lease "
+                "writes it, and the description has no lease column",
+                table.column(Role::locked_by)),
+            fmt::format(
+                "describe a nullable time column as the lease's start{0}, with locked_at = \"{1}\" in "
+                "TOML or .locked_at(\"{1}\") in C++; or leave locked_by out",
+                table.has(Role::started_at) ? " instead of as started_at" : "",
+                table.has(Role::started_at) ? table.column(Role::started_at) : "COLUMN"));
     const auto level = table.isolation();
     if (const auto why = level ? sql::dialect_for(kind).isolation_problem(*level) : "";
         !why.empty())

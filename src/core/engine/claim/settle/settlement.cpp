@@ -62,6 +62,8 @@ SettlementCalls settlement_calls(
         calls.push_back(query::bind(statement, inputs));
         calls.back().completes_move = calls.size() > 1;
     }
+    if (auto call = call_after_custom_settlement(queue, content, settlement))
+        calls.push_back(std::move(*call));
     return calls;
 }
 

@@ -161,6 +161,17 @@ std::string unlock_in_claim(
            " THEN false ELSE (SELECT rowq_lock IS NULL UNION ALL SELECT false) END";
 }
 
+Statement restart_attempts(const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
+    const TableSql t{dialect, table, catalog};
+    const Sql is_due_later = conjunction(
+        {t.column(Role::due_at) + " > " + t.time(Role::due_at, Parameter::due_at), is_pending(t)});
+    // IS TRUE keeps this a lookup by id.
+    return t.statement(
+        "UPDATE " + t.name + " SET " +
+        t.equals(Role::attempt, std::to_string(table.first_attempt())) +
+        where({t.equals(Role::id, Parameter::id), "(" + is_due_later + ") IS TRUE"}));
+}
+
 // As a subquery, the text cannot be a statement that changes jobs. Its LIMIT makes every database
 // keep its order.
 Statement custom_claim(

@@ -58,4 +58,9 @@ inline constexpr std::string_view failed_unlock_sqlstate = "21000";
 [[nodiscard]] Statement custom_fetch(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog, std::string_view text);
 
+// In a registry of timed tasks, a custom ack keeps the row and moves its due time. This statement lets the
+// job Parameter::id count from its first attempt again, if it is unfinished and due after Parameter::due_at.
+[[nodiscard]] Statement restart_attempts(
+    const Dialect& dialect, const TableSpec& table, const Catalog& catalog);
+
 } // namespace rowq::detail::sql

@@ -105,6 +105,7 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
     list.add("the custom claim", custom.claim);
     list.add("batch_wait", due_ids);
     for (const auto& each : custom.settlements) list.add("a custom settlement", each);
+    list.add("restarting the attempts after a custom ack", custom.restart_attempts);
     return std::move(list.all);
 }
 

@@ -224,6 +224,7 @@ struct InspectionPlan {
 // Statements from CustomSql.
 struct CustomStatements {
     std::array<std::optional<Statement>, 6> settlements; // by Outcome::Type
+    std::optional<Statement> restart_attempts; // follows an ack or a drop; see restart_attempts()
     std::optional<Statement> renew;
     std::optional<Statement> fetch; // loads job contents separately from the claim
     std::optional<Statement> claim; // selects up to `limit` ids for the claim to try

@@ -1,11 +1,12 @@
-// Codecs for every type that nlohmann-json can convert. No other public header includes that
-// library directly.
+// Codecs for every type that nlohmann-json can convert. Other public headers reach that library
+// only through this one.
 #pragma once
 
 #include <rowq/codec.hpp>
 #include <rowq/column_codec.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/detail/columns.hpp>
+#include <rowq/detail/json_losses.hpp>
 
 #include <nlohmann/json.hpp>
 
@@ -75,10 +76,11 @@ template <class T>
 
 /// Encodes payloads as JSON text.
 ///
-/// decode() throws nlohmann::json::exception for invalid JSON or a type mismatch. For an integer T,
-/// it throws std::range_error if the number is fractional or out of range. Numbers inside structs
-/// and containers are not checked: nlohmann-json truncates them. It also throws std::range_error if
-/// arrays and objects are nested more than 512 deep.
+/// decode() throws nlohmann::json::exception for invalid JSON or a type mismatch. It throws
+/// std::range_error, and names the member, if a number is fractional or out of range for its integer,
+/// or if an unknown member differs from a missing one only in case or underscores. It finds both by
+/// converting the value back to JSON. It also throws std::range_error if arrays and objects are nested
+/// more than 512 deep.
 template <detail::JsonConvertible T>
 struct DefaultCodec<T> {
     /// Parses a payload as JSON, and converts it to T.
@@ -91,7 +93,9 @@ struct DefaultCodec<T> {
                 throw std::range_error(
                     "the payload is not an integer that fits the handler's type");
         }
-        return json.template get<T>();
+        auto value = json.template get<T>();
+        if constexpr (!std::is_same_v<T, nlohmann::json>) detail::json_losses::check(json, value);
+        return value;
     }
     /// Returns compact JSON. Throws nlohmann::json::exception for a string that is not UTF-8.
     [[nodiscard]] std::string encode(const T& value) const { return nlohmann::json(value).dump(); }

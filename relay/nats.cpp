@@ -173,13 +173,21 @@ nlohmann::json body_of(const NatsMessage& reply) {
 // Empty if the reply is not from JetStream, but from an ordinary subscriber.
 std::optional<Receipt> receipt_of(const NatsMessage& reply) {
     // Parsing every confirm is slow, so the usual form is recognized first.
-    if (const auto text = text_of(reply); text.starts_with(R"({"stream":)") &&
-                                          text.find(R"("seq":)") != text.npos &&
-                                          text.find(R"("error")") == text.npos)
+    if (const auto text = text_of(reply);
+        text.starts_with(R"({"stream":)") && text.find(R"("seq":)") != text.npos &&
+        text.find(R"("duplicate")") == text.npos && text.find(R"("seq":0)") == text.npos &&
+        text.find(R"("error")") == text.npos)
         return Receipt{Status::confirmed};
     const auto body = body_of(reply);
     if (!body.contains("stream") || !body.contains("seq")) return std::nullopt;
     const auto error = body.find("error");
+    // A stored message has a sequence number from 1. A replicated stream of NATS 2.10 remembers the id
+    // of a message that it has refused, and calls each retry a duplicate of number 0.
+    if (error == body.end() && body.at("seq") == 0)
+        return Receipt{
+            Status::failed,
+            "JetStream remembers the message's id, but has not stored the message; it is sent "
+            "again until the stream's duplicate window has passed"};
     if (error == body.end()) return Receipt{Status::confirmed};
     const auto reason = error->value("description", "");
     // Only its size is the message's fault. Other errors, such as for a sealed stream, are not. A

@@ -114,6 +114,28 @@ class Nats(scenarios.RealServer, support.RelayTest):
             client.call("STREAM.UPDATE.old", **config | {"sealed": True})
         self.expect_waiting(self.start(), "old", "sealed", lambda: (self.delete("old"), self.create("old")))
 
+    def test_a_duplicate_without_a_sequence_number_is_no_confirmation(self):
+        """A subscriber answers for a silent stream, as a full replicated stream of NATS 2.10 does."""
+        topic = self.topic + "full"
+        client = self.enterContext(closing(Client(self.url)))
+        client.send(f"SUB {topic} 2")
+        client.call(f"STREAM.CREATE.{topic}", name=topic, subjects=[topic], no_ack=True)
+
+        def answer(sequence):
+            while not (words := client.stream.readline().decode().split())[0].endswith("MSG"):
+                client.send("PONG")
+            client.stream.read(int(words[-1]) + 2)
+            text = f'{{"stream":"{topic}","seq":{sequence},"duplicate":true}}'
+            client.send(f"PUB {words[3]} {len(text)}", text)
+
+        self.push("a", "a1", topic)
+        relay = self.start()
+        answer(0)
+        support.eventually(lambda: "has not stored" in relay.problems() or not self.backlog())
+        self.assertEqual(self.backlog(), 1)
+        answer(1)
+        support.eventually(lambda: not self.backlog())
+
     def test_events_of_a_table_without_a_due_time_wait_in_order(self):
         late = self.topic + "late"
         self.sql(f"""CREATE TABLE events (id bigserial PRIMARY KEY, target text, account text NOT NULL, payload text);

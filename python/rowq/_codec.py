@@ -8,6 +8,7 @@ converting, and is imported only for a type that JSON lacks.
 import contextlib
 import dataclasses
 import functools
+import itertools
 import json
 from collections import abc
 from datetime import datetime
@@ -17,6 +18,7 @@ from typing import Any
 
 from ._adapters import Unsupported, adapter_for, admits_text
 from ._errors import EncodeError
+from ._unset_fields import is_none, is_restored, with_needed_fields_set
 from ._values import encode
 
 
@@ -41,13 +43,14 @@ class Codec:
         with _without_input_in_errors():
             wanted = adapter.validate_python(value)
             dump = functools.partial(
-                adapter.dump_python, wanted, mode="json", round_trip=True, warnings=False
+                adapter.dump_python, mode="json", round_trip=True, warnings=False
             )
-            for by_alias in (True, False):
-                data = dump(by_alias=by_alias)
+            # The members of a union may differ only in the fields that have defaults.
+            for may_omit, by_alias in itertools.product((is_restored, is_none), (True, False)):
+                marked = with_needed_fields_set(wanted, may_omit)
+                data = dump(marked, by_alias=by_alias, exclude_unset=True)
                 if isinstance(data, str) and admits_text(annotation):
                     return data
-                _omit_unset_nulls(data, dump(by_alias=by_alias, exclude_unset=True))
                 with contextlib.suppress(ValueError):
                     if _is_same(wanted, adapter.validate_json(json.dumps(data))):
                         return data
@@ -103,19 +106,6 @@ def _is_plain(value: object) -> bool:
     if isinstance(value, (list, tuple, dict)):
         return all(map(_is_plain, value.values() if isinstance(value, dict) else value))
     return isinstance(value, (str, int, float, NoneType)) and not isinstance(value, Enum)
-
-
-def _omit_unset_nulls(data: Any, set_fields: Any) -> None:
-    """A model for a partial update tells a field that was left out from one that is None."""
-    if isinstance(data, list) and isinstance(set_fields, list):
-        for pair in zip(data, set_fields, strict=False):
-            _omit_unset_nulls(*pair)
-    elif isinstance(data, dict) and isinstance(set_fields, dict):
-        for name in list(data):
-            if name in set_fields:
-                _omit_unset_nulls(data[name], set_fields[name])
-            elif data[name] is None:
-                del data[name]
 
 
 def _is_same(sent: Any, received: Any) -> bool:

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import date, datetime, timedelta
 from decimal import Decimal
 from pathlib import Path
-from typing import Any, TypedDict
+from typing import Annotated, Any, Literal, TypedDict
 from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
@@ -41,6 +41,32 @@ class Patch(pydantic.BaseModel):
     id: UUID = pydantic.Field(default_factory=uuid4)
     first_name: str | None = pydantic.Field(None, alias="firstName")
     last_name: str | None = None
+
+
+class Flags(pydantic.BaseModel, frozen=True):
+    name: str = ""
+    is_active: bool = pydantic.Field(True, alias="isActive")
+
+
+class Update(pydantic.BaseModel):
+    tags: list[str] = pydantic.Field(default_factory=list)
+    flags: Flags = pydantic.Field(default_factory=Flags)
+    colour: Colour = Colour.RED
+
+
+@dataclass(frozen=True)
+class Change:
+    flags: Flags
+
+
+class Cat(pydantic.BaseModel):
+    type: Literal["cat"] = "cat"
+    lives: int = 9
+    seen: date = pydantic.Field(default_factory=date.today)
+
+
+class Dog(pydantic.BaseModel):
+    type: Literal["dog"] = "dog"
 
 
 class Webhook(TypedDict):
@@ -93,6 +119,37 @@ def test_a_repeated_hour_and_unset_fields_survive(app):
     assert echo_task(app, datetime).prepare(time).arguments["value"].timestamp() == time.timestamp()
     patch = echo_task(app, Patch).prepare(Patch(firstName=None)).arguments["value"]
     assert patch.model_fields_set == {"id", "first_name"}
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value"),
+    [
+        (Flags, Flags(name="Ada")),
+        (Flags, Flags(isActive=True)),
+        (Update, Update()),
+        (Update, Update(flags=Flags(name="Ada"), tags=[])),
+        (dict[str, list[Flags]], {"a": [Flags(), Flags(isActive=False)]}),
+        (set[Flags], {Flags(name="Ada")}),
+        (Change | None, Change(Flags(name="Ada"))),
+        (pydantic.RootModel[list[Flags]], pydantic.RootModel[list[Flags]]([Flags()])),
+    ],
+)
+def test_a_model_remembers_which_fields_were_set(app, annotation, value):
+    job = echo_task(app, annotation).push(value)
+    drain(app)
+    dump = functools.partial(pydantic.TypeAdapter(annotation).dump_json, exclude_unset=True)
+    assert dump(job.result()) == dump(value)
+
+
+def test_an_unset_field_is_stored_if_the_task_could_not_restore_it(app):
+    pet = Annotated[Dog | Cat, pydantic.Field(discriminator="type")]
+    cat = Cat()
+    stored = echo_task(app, pet).push(cat).show().arguments
+    assert stored == {"value": {"type": "cat", "seen": cat.seen.isoformat()}}
+    update = Update()
+    update.tags.append("new")
+    assert echo_task(app, Update).push(update).show().arguments == {"value": {"tags": ["new"]}}
+    assert echo_task(app, Update | Flags).prepare(Flags()).arguments == {"value": Flags()}
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,10 @@
 namespace rowq::cli {
 
 void complete_from_config(GlobalOptions& globals) {
-    if (globals.config.empty()) return;
+    if (globals.config.empty()) {
+        if (!globals.db_given) globals.db = Config().url();
+        return;
+    }
     const auto& config = load_config(globals);
     if (!globals.db_given) globals.db = config.url();
     if (!globals.table_given) globals.table = config.defaults.table;

@@ -182,7 +182,8 @@ struct ROWQ_API Config {
 
     /// Returns the connection URL that the CLI would use: the environment variable `ROWQ_DB`, or
     /// else the variable that `db_env` names, or else `db`, or else "sqlite:rowq.db".
-    /// @throws Error `invalid_config` if the variable of `db_env` is needed but unset or empty.
+    /// @throws Error `invalid_config` if the variable of `db_env` is needed but unset or empty, or
+    ///   if `ROWQ_DB` is empty and the file names no database.
     [[nodiscard]] std::string url() const;
 
     /// Returns `options` with the broker options that the file gives. `log_format` applies only if

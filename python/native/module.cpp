@@ -567,6 +567,7 @@ void define_options(nb::module_& module) {
             return self.defaults.order ? std::optional(to_string(*self.defaults.order)) : std::nullopt;
         })
         .def("url", &Config::url)
+        .def_prop_ro("names_database", [](Config& self) { return self.db || self.db_env; })
         .def_prop_ro("table", [](Config& self) { return self.defaults.table; })
         .def("places", &places_in);
     module.def("check_limit", [](const nb::dict& limit) { read_limit(limit); });

@@ -66,6 +66,8 @@ class App:
 
     - `db`: a URL such as "postgresql://user@host/db", "mysql://user@host/db" or "sqlite:path".
       Default: the variable ROWQ_DB, or else the database of `config`, or else "sqlite:rowq.db".
+      Only a worker or `rowq init` creates that default file; until then, a push raises
+      `ConfigError`. So does an empty ROWQ_DB, if nothing else names a database.
       A `Connector` replaces this and the next six arguments.
     - `table`: a table that `rowq init` would create, or one that `config` describes.
       It needs `queue` and `kind` columns. Default: that of `[defaults]`, or else "rowq_jobs".

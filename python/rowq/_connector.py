@@ -63,6 +63,8 @@ class Connector:
         self._options = declared({**options, "order": order})
         self._config = _native.Config(self._config_file, self._options)
         self._db = _normalized(db or self._config.url())
+        is_named = db or os.environ.get("ROWQ_DB") or self._config.names_database
+        self._implicit_file = "" if is_named else _native.sqlite_file(self._db)
         self._table = self._config.table if table is None else table
         self._create_tables = create_tables
         self._allow_replication = allow_replication
@@ -138,6 +140,11 @@ class Connector:
         forward_log(engine)
         return result
 
+    def _worker_engine(self) -> _native.Engine:
+        """Like `_engine`, but also creates the file of an app that names no database."""
+        self._implicit_file = ""
+        return self._engine()
+
     def _engine(self, session: _sessions.Session | None = None) -> _native.Engine:
         process, url = os.getpid(), self._url()
         # While the caller's transaction locks a SQLite file, nobody else can set it up.
@@ -146,6 +153,11 @@ class Connector:
             url = url.partition("?")[0] + "?mode=ro"
         if (engine := self._engines.get((process, url))) is not None:
             return engine
+        if self._implicit_file and not os.path.exists(self._implicit_file):
+            raise ConfigError(
+                f"no database is named, and the default file {self._implicit_file} does not exist, "
+                'so no worker reads it: set ROWQ_DB, pass a URL to App(), or run "rowq init"'
+            )
         engine = self._new_engine(url)
         if not (locked and self._create_tables):
             # The tables of a private in-memory database only describe those of the application.

@@ -48,6 +48,7 @@ class OptionType(enum.Enum):
 class Config:
     table: str
     order: str | None
+    names_database: bool
     def __init__(self, file: str, options: _Fields, /) -> None: ...
     def url(self) -> str: ...
     def places(self, section: str, /) -> list[tuple[str, str]]: ...  # tables and queues

@@ -67,7 +67,7 @@ def prepare_worker(
     has_warned = False
     while True:
         try:
-            engine = app._client.engine()
+            engine = app.connector._worker_engine()
             if engine.url.startswith("sqlite::memory:"):
                 raise ConfigError("a worker cannot share an in-memory database: use a file")
             plan = Plan(app, options, engine.order)

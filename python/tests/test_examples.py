@@ -25,6 +25,7 @@ GUIDES = sorted(
 def test_the_tutorial(start, monkeypatch):
     monkeypatch.delenv("ROWQ_DB")
     shutil.copy(EXAMPLES / "tasks.py", ".")
+    command("rowq", "init")
     start("rowq-worker", "tasks")
     assert command("python", "tasks.py") == "2.0\n"
     eventually(lambda: "ZeroDivisionError" in command("rowq", "ls", "--state", "dead"))

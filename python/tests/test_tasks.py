@@ -5,6 +5,7 @@ import contextlib
 import contextvars
 import functools
 import json
+import os
 import sqlite3
 import threading
 import time
@@ -412,6 +413,29 @@ def test_the_fixture_asserts_on_pushes_and_skips_delays(app, rowq_queue, tmp_pat
     queue.run(raise_errors=False)
     assert (job.show().state, job.show().attempt) == ("dead", 25)
     assert not list(tmp_path.iterdir())
+
+
+def test_only_a_worker_creates_the_default_file(url, monkeypatch):
+    monkeypatch.delenv("ROWQ_DB")
+    with contextlib.closing(rowq.App()) as app:
+        task = app.task(lambda: 7, kind="k", keep_result=True)
+        for use in task.push, lambda: asyncio.run(task.apush()), app.job(1).show:
+            with pytest.raises(rowq.ConfigError, match="rowq init"):
+                use()
+        assert not os.listdir()
+        with rowq.Worker(app):
+            assert task.push().result(SOON) == 7
+
+
+def test_an_empty_variable_does_not_select_the_default_file(url, monkeypatch):
+    monkeypatch.setenv("ROWQ_DB", "")
+    with pytest.raises(rowq.ConfigError, match="ROWQ_DB is empty"):
+        rowq.App()
+    for name in "init", "ls":
+        assert "ROWQ_DB is empty" in command("rowq", name, status=1)
+    assert not os.listdir()
+    with contextlib.closing(rowq.App(url)) as app:
+        assert app.task(print).push().show()
 
 
 def test_a_configuration_file_gives_the_database_and_its_connection_setup(tmp_path, monkeypatch):

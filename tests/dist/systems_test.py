@@ -92,6 +92,7 @@ class OnMinimalDebian:
 
     def test_the_python_example_of_the_readme(self):
         self.assertEqual("2.0\n", self.expect_within_a_minute(
+            "/venv/bin/rowq init >&2; "
             "/venv/bin/rowq-worker tasks >&2 & trap 'kill $!; wait' EXIT; /venv/bin/python tasks.py"))
 
     def test_commands_inherit_no_variable_for_libraries_or_certificates(self):

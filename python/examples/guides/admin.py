@@ -2,7 +2,7 @@
 
 import rowq
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 REASONS = {"ada": "mail server down", "bob": "mail server down", "nobody": "no such address"}
 
 

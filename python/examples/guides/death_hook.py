@@ -3,7 +3,7 @@
 import rowq
 from rowq.testing import TestQueue
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 status: dict[str, str] = {}
 
 

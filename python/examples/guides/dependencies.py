@@ -2,7 +2,7 @@
 
 import rowq
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 
 
 # begin: after

@@ -5,7 +5,7 @@ import asyncio
 import rowq
 from rowq.testing import TestQueue
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 refunded: set[str] = set()
 CARRIER_TIMEOUT = 0.05
 

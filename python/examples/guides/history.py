@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import rowq
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 
 
 # begin: find

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import rowq
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 everyone = asyncio.Barrier(500)
 
 

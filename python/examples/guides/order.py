@@ -12,7 +12,7 @@ def update_account(customer: str, event: str) -> None:
 
 
 # begin: order
-app = rowq.App(table="events", order="key")
+app = rowq.App("sqlite:app.db", table="events", order="key")
 
 
 @app.task

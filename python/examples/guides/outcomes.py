@@ -3,7 +3,7 @@
 import rowq
 from rowq.testing import TestQueue
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 server_is_down = True
 tries: list[str] = []
 

@@ -36,6 +36,7 @@ def hang() -> None:
 
 
 if __name__ == "__main__":
+    subprocess.run([Path(sys.executable).with_name("rowq"), "init"], check=True)
     report, hung = build_report.push("ada"), hang.push()
     worker = Path(sys.executable).with_name("rowq-worker")
     subprocess.run([worker, "reports:app", "--workers", "2", "--drain"], check=True)

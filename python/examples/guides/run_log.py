@@ -26,7 +26,7 @@ LOGGING = {
 logging.config.dictConfig(LOGGING)  # Django does this with the setting LOGGING
 # end: configure
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 
 
 @app.task

@@ -6,7 +6,7 @@ from uuid import UUID, uuid4
 import rowq
 from rowq.testing import TestQueue
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 seen: list[tuple[datetime, UUID]] = []
 
 

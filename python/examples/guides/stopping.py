@@ -5,7 +5,7 @@ import time
 
 import rowq
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 has_started = threading.Event()
 
 

@@ -4,7 +4,7 @@ import time
 
 import rowq
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 order: list[str] = []
 
 

@@ -12,7 +12,7 @@ from prometheus_client.multiprocess import MultiProcessCollector
 
 import rowq
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 mails = Counter("mails", "The mails that were sent")
 
 

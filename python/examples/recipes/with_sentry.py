@@ -8,7 +8,7 @@ import sentry_sdk
 
 import rowq
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 events: list[Any] = []
 sentry_sdk.init("https://key@localhost/1", before_send=lambda event, _: events.append(event))
 

@@ -6,7 +6,7 @@ import structlog
 
 import rowq
 
-app = rowq.App()
+app = rowq.App("sqlite:app.db")
 captured = structlog.testing.LogCapture()
 structlog.configure([structlog.contextvars.merge_contextvars, captured])
 

@@ -43,6 +43,7 @@ class DjangoConnector(rowq.Connector):
         self._pools = _PoolSizes()
         self._cache_clients = _CacheClients()
         super().__init__(
+            "sqlite::memory:",  # unused, because `_url` follows the settings
             table=table_in(self.options)[1],
             order=self.options.get("ORDER"),
             create_tables=False,

@@ -54,7 +54,7 @@ class TestQueue:
         self._is_eager = eager
         self._is_running = False
         self._queues = set(queues)
-        config = Connector(order=app.connector._config.order)._config
+        config = Connector("sqlite::memory:", order=app.connector._config.order)._config
         allowed = app.connector._allow_replication
         self._engine = new_engine(
             db, "rowq_jobs", is_temporary=True, config=config, allow_replication=allowed

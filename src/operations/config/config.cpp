@@ -52,6 +52,11 @@ Subscription Config::Subscription::apply_to(rowq::Subscription target) const {
 
 std::string Config::url() const {
     if (auto value = environment_value("ROWQ_DB"); !value.empty()) return value;
+    if (!db && !db_env && std::getenv("ROWQ_DB") != nullptr)
+        throw Error(
+            ErrorCode::invalid_config,
+            "the variable ROWQ_DB is empty: set it to a connection URL, or unset it to use "
+            "sqlite:rowq.db");
     if (!db_env) return db.value_or("sqlite:rowq.db");
     if (auto value = environment_value(*db_env); !value.empty()) return value;
     throw Error(

@@ -30,6 +30,10 @@ struct SubscriptionConfig {
     admission::MakeGate make_gate = {};
     Attach attach = {};
     RecallAttempts recall_attempts = {};
+    // Whether a job that looks new may have run before, and have stored something.
+    std::function<bool(const Content&)> may_hide_earlier_run = {};
+    // A query that returns no row if the job has stored nothing. Empty if there is none to send.
+    std::function<std::optional<claim::Effect>(const Id&)> earlier_run_query = {};
     transition::TransitionEffects effects = {};
     std::shared_ptr<claim::RecordWriter> recorder = {};
     // Sets Job::record in the jobs of a claim.
@@ -38,7 +42,9 @@ struct SubscriptionConfig {
     // Call before a run. An earlier attempt may have crashed, and so have left no mark of its steps in
     // the job's row. Throws Error.
     void recall_earlier_attempts(Job& job, int attempt) const {
-        if ((attempt > 1 || job.lease_expired()) && !job.renewed_attempts() && recall_attempts)
+        if (job.renewed_attempts() || !recall_attempts) return;
+        if (attempt > 1 || job.lease_expired() ||
+            (may_hide_earlier_run && may_hide_earlier_run(job.content)))
             recall_attempts(job, attempt);
     }
 

@@ -212,7 +212,7 @@ if(TARGET rowq_cli)
     add_test(NAME cli.interfaces
         COMMAND ${PROJECT_SOURCE_DIR}/tests/interfaces/check $<TARGET_FILE:rowq_cli>)
     foreach(subject Protocol Stopping Replacement Claims ClaimsWithRowLocks ClaimsWithAdvisoryLocks
-            Service DefaultGrace Configuration)
+            Replays Service DefaultGrace Configuration)
         add_test(NAME resident.${subject} COMMAND
             ${PROJECT_SOURCE_DIR}/tests/resident/supervisor_test.py $<TARGET_FILE:rowq_cli> ${subject})
     endforeach()

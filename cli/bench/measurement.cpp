@@ -34,7 +34,6 @@ constexpr std::size_t max_batch_jobs = 500;
 constexpr std::chrono::milliseconds check_interval{10};
 
 void simulate_work(std::chrono::milliseconds time, const Delivery& delivery) {
-    if (time.count() == 0) return;
     std::mutex mutex;
     std::unique_lock lock(mutex);
     std::condition_variable_any().wait_for(lock, delivery.stop_token(), time, [] { return false; });
@@ -46,13 +45,20 @@ void simulate_work(std::chrono::milliseconds time, const Delivery& delivery) {
 struct Measurement::Workers {
     Workers(const Measurement& of, std::string_view queue)
         : broker(of.table_.url(), BrokerOptions(of.options_).observer(tally)) {
-        const auto handler = [this, timed = queue == latency_queue,
-                              time = of.settings_.handler_time](
-                                 const std::string& payload, const Delivery& delivery) {
+        const auto time = of.settings_.handler_time;
+        const auto instant = [this, timed = queue == latency_queue](const std::string& payload) {
             if (timed) tally->add_latency(age_of(payload, SteadyClock::now()));
-            simulate_work(time, delivery);
         };
-        broker.subscribe(of.table_.table(), queue, handler).workers(of.settings_.workers);
+        const auto slow = [instant, time](const std::string& payload, const Delivery& delivery) {
+            instant(payload);
+            simulate_work(time, delivery);
+            return ack();
+        };
+        // A handler with a Delivery can take steps, for which row locks cost it another read.
+        const auto subscription = time.count() == 0
+                                      ? broker.subscribe(of.table_.table(), queue, instant)
+                                      : broker.subscribe(of.table_.table(), queue, slow);
+        subscription.workers(of.settings_.workers);
         broker.start();
     }
 

@@ -40,6 +40,7 @@ struct KindOptions : JobOptions {
     bool is_fallback = false;
     std::vector<std::shared_ptr<Middleware>> middleware;
     HandlerFunction call;
+    bool takes_delivery = false; // see Handler
     std::optional<std::string> death_hook_kind;
     std::string death_hook_queue;
     const DeclaredType* type = nullptr; // if the handler's parameter has named the kind

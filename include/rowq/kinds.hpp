@@ -165,7 +165,9 @@ private:
         for (const auto& [kind, bind] : kinds_) {
             auto handler = bind(table);
             all.writes |= handler.writes;
-            all.kinds.emplace_back(*kind.options_).call = std::move(handler.call);
+            auto& bound = all.kinds.emplace_back(*kind.options_);
+            bound.call = std::move(handler.call);
+            bound.takes_delivery = handler.takes_delivery;
             kind.options_->is_final = true;
         }
         return all;

@@ -374,6 +374,20 @@ class ClaimsWithAdvisoryLocks(Claims):
     claim = "advisory"
 
 
+class Replays(ResidentTest):
+    claim = "row-lock"
+
+    def test_a_guard_is_no_success_after_a_crash_under_row_locks(self):
+        script = f"test -e paid && exit; {self.program} step charge -- touch paid; touch charged; sleep {SOON}"
+        job = self.rowq("push", "order").decode().strip()
+        crashing = self.start("--exec", script)
+        eventually((self.folder / "charged").exists)
+        crashing.kill()
+        self.start("--exec", script, "--max-attempts", 1)
+        self.assertEqual(self.outcomes(job), [("dead", 1)])
+        self.assertIn("move the guard into a step", self.runs(job)[0]["error"])
+
+
 class Service(ResidentTest):
     def test_the_start_and_the_stop_are_logged_once(self):
         self.rowq("work", "--exec", "true", "--drain", "--quiet")

@@ -20,7 +20,8 @@ namespace rowq::detail {
 
 struct Handler {
     HandlerFunction call;
-    bool writes = false; // the handler takes a Tx&
+    bool writes = false;         // the handler takes a Tx&
+    bool takes_delivery = false; // that of one job, so it can take steps
 
     // Batch handlers set call_batch instead of call. It moves undecodable deliveries to the
     // OnDecodeError callback and returns one outcome per remaining delivery, in order. The handler's
@@ -212,6 +213,7 @@ template <class F, class Decode>
 [[nodiscard]] Handler single_handler(SharedHandler<F> handler, Decode decode) {
     Handler erased;
     erased.writes = takes_tx<F>;
+    erased.takes_delivery = !takes_after_job<F> && !takes_after_job<F, Tx&>;
     erased.call = [shared = std::move(handler), decode = std::move(decode)](Delivery& delivery) {
         auto job = decode(Access::state(delivery).content);
         return call(*shared, delivery, job);

@@ -5,6 +5,7 @@
 #include "features/workflow/effects.hpp"
 #include "features/workflow/push.hpp"
 #include "features/workflow/run.hpp"
+#include "features/workflow/run_traces.hpp"
 
 #include <algorithm>
 
@@ -107,8 +108,22 @@ void Feature::prepare(consume::SubscriptionConfig& config) {
     config.recall_attempts = recall_for(config);
 }
 
-void Feature::extend(consume::SubscriptionConfig& config, const sql::Catalog&) {
-    table_for(config.table).store->recorder = config.recorder;
+void Feature::extend(consume::SubscriptionConfig& config, const sql::Catalog& catalog) {
+    const auto& store = table_for(config.table).store;
+    store->recorder = config.recorder;
+    config.may_hide_earlier_run = [traces = RunTraces(config.table, catalog),
+                                   policies = &config.policies](const Content& job) {
+        return !traces.show_journal_of(job) && policies->of(job).takes_delivery;
+    };
+    if (config.table.strategy() == ClaimStrategy::lease) return;
+    config.earlier_run_query = [store](const Id& job) -> std::optional<claim::Effect> {
+        if (!store->is_open() || !store->supports_steps()) return std::nullopt;
+        try {
+            return store->bound(store->select_any_record(job));
+        } catch (const Error&) {
+            return std::nullopt; // a job with this id can have no steps
+        }
+    };
 }
 
 consume::Attach Feature::attach_to(const consume::SubscriptionConfig& config, DeathHooks hooks) {
@@ -151,8 +166,12 @@ consume::RecallAttempts Feature::recall_for(const consume::SubscriptionConfig& c
 // Withdraws the stored death hooks of the kinds that the subscriptions handle without one.
 void Feature::open(const broker::Consumers&) {
     if (!core_.options().use_control_tables) return;
-    for (const auto& [key, table] : tables_)
+    for (const auto& [key, table] : tables_) {
         table.resolver->withdraw_hooks_of(table.kinds_without_hook);
+        // Once row locks hold all connections of a pooler, it could not open.
+        if (table.store->described().strategy() == ClaimStrategy::row_lock)
+            table.resolver->open_store();
+    }
 }
 
 void Feature::start() {

@@ -72,6 +72,12 @@ bool Resolver::is_usable(Time now) try {
     return false;
 }
 
+void Resolver::open_store() {
+    attempt("look for the tables of workflows", [&] {
+        static_cast<void>(is_usable(store_->timeline().now()));
+    });
+}
+
 void Resolver::withdraw_hooks_of(std::set<sql::HookedKind> kinds) {
     kinds_without_hook_ = std::move(kinds);
     withdraw_hooks_once();

@@ -33,6 +33,7 @@ public:
     // Withdraws the stored death hooks of the kinds that this process handles without one; see
     // stored_hooks.hpp. Call before the services start. If that fails, each poll tries again.
     void withdraw_hooks_of(std::set<sql::HookedKind> kinds);
+    void open_store(); // if its tables exist; call before the services start
     [[nodiscard]] std::array<runtime::Service*, 2> services() { return {&resolving_, &pruning_}; }
 
     // Call after committing a wake-up. `timeout`: that of a wait that has just begun.

@@ -298,10 +298,13 @@ claim::Effect Store::lift_deadline(const std::string& job, const std::string& in
     return store_record(job, lifted).front();
 }
 
+sql::Statement Store::select_any_record(const Id& job) {
+    return sql::select_any_promise(statements(), owner::of(owner::steps, key_of(job)));
+}
+
 bool Store::has_records(const Id& job) try {
     if ((was_refused_ && !is_open()) || !supports_steps()) return false;
-    const auto select = sql::select_any_promise(statements(), owner::of(owner::steps, key_of(job)));
-    return read_briefly(select).rows() > 0;
+    return read_briefly(select_any_record(job)).rows() > 0;
 } catch (const Error& error) {
     if (!control::is_unavailable(error) && error.code() != ErrorCode::invalid_config) throw;
     was_refused_ = true;

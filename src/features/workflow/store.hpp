@@ -127,6 +127,7 @@ public:
         const std::string& job, const std::string& incarnation);
     // Whether the job may have records. False without a statement once the table is known to have no steps.
     [[nodiscard]] bool has_records(const Id& job);
+    [[nodiscard]] sql::Statement select_any_record(const Id& job);
     // Returns the statement that sets Marker::has_journal, given the row with all its headers. Empty
     // if the row has that mark, or its headers cannot hold it.
     [[nodiscard]] std::optional<claim::Effect> mark_journal(const StoredJob& job);

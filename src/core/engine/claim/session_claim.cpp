@@ -2,6 +2,8 @@
 
 #include "core/engine/claim/settle/settlement.hpp"
 
+#include <array>
+
 namespace rowq::detail::claim {
 
 WatchedSession::WatchedSession(db::PooledConnection connection, DisconnectMonitor& monitor) noexcept
@@ -72,6 +74,23 @@ void SessionClaim::open_transaction() {
             session_->savepoint();
         return *session_;
     });
+}
+
+// A row lock's transaction would keep the query's table locks, or be aborted by its error. The
+// savepoint is released, because PostgreSQL needs a multixact to settle the row in a subtransaction.
+std::optional<db::Result> SessionClaim::read(db::Call query) {
+    static const auto& undo = never_destroyed<db::Query>("ROLLBACK TO SAVEPOINT rowq_work");
+    static const auto& release = never_destroyed<db::Query>("RELEASE SAVEPOINT rowq_work");
+    const std::array calls{
+        db::Connection::savepoint_call(), std::move(query), db::make_call(undo),
+        db::make_call(release)};
+    auto ran = session_->try_run({lock ? std::span(calls).subspan(1, 1) : std::span(calls), {}});
+    if (!ran.error) return std::move(ran.results[lock ? 0 : 1]);
+    if (!session_->usable() || (!lock && failure_of([&] { session_->rollback_to_savepoint(); }))) {
+        signal->raise_lost();
+        session_.discard();
+    }
+    return std::nullopt;
 }
 
 WatchedSession SessionClaim::take_session(const Queue& queue, Outcome::Type settlement) {

@@ -53,6 +53,10 @@ public:
     void open_transaction() override;
     void free_resources() noexcept override;
 
+    // Runs a query on the claim's connection, before the job is shared. It takes one round trip, and
+    // leaves no lock behind. Returns nothing if it fails; the claim may then be lost.
+    [[nodiscard]] std::optional<db::Result> read(db::Call query);
+
     // Pauses monitoring and transfers the session to the caller, who must handle any later
     // disconnect. Throws `lock_lost` if the connection is already closed.
     [[nodiscard]] WatchedSession take_session(const Queue& queue);

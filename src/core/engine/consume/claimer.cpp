@@ -117,6 +117,17 @@ std::shared_ptr<Job> Claimer::make_job(std::unique_ptr<claim::ClaimedJob> held) 
         std::move(held), config_.table, max_attempts, completer_handle_, queue_.timeline);
 }
 
+// Saves recall_earlier_attempts() its read, for which all workers would share a few connections, and
+// which a pooler cannot serve while claims hold all of its own. A snapshot could be too old.
+bool Claimer::has_stored_nothing(claim::ClaimedJob& held) const {
+    if (!config_.earlier_run_query || queue_.table.locks_separately()) return false;
+    auto* session = dynamic_cast<claim::SessionClaim*>(&held);
+    if (session == nullptr || !config_.may_hide_earlier_run(held.content)) return false;
+    const auto query = config_.earlier_run_query(held.content.id);
+    const auto found = query ? session->read({&query->query, query->parameters}) : std::nullopt;
+    return found && found->rows() == 0;
+}
+
 Claimed Claimer::make_jobs(admission::Admitted& claimed) {
     Claimed result{
         .full = claimed.full,
@@ -125,7 +136,9 @@ Claimed Claimer::make_jobs(admission::Admitted& claimed) {
         .limited_until = claimed.limited_until};
     for (auto& held : claimed.rows) {
         result.bytes += size_in_bytes(held->content);
+        const bool is_new = has_stored_nothing(*held);
         auto job = make_job(std::move(held));
+        if (is_new) job->renew_attempts(0);
         if (config_.attach) job->attach(config_.attach(job->content, false));
         result.jobs.push_back(std::move(job));
     }

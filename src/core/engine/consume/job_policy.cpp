@@ -98,6 +98,7 @@ JobPolicies::JobPolicies(
     };
     auto common = inherited(handler.type, "");
     common.call = handler.call;
+    common.takes_delivery = handler.takes_delivery;
     fallback_ = common;
     if (handler.call || handler.call_batch) {
         KindOptions all;
@@ -117,6 +118,7 @@ JobPolicies::JobPolicies(
         auto policy = overridden(inherited(kind.type, owner), kind, owner);
         std::ranges::copy(kind.middleware, std::back_inserter(policy.middleware));
         policy.call = kind.call;
+        policy.takes_delivery = kind.takes_delivery;
         add(kind, policy);
     }
 }

@@ -34,7 +34,8 @@ struct JobPolicy {
     std::optional<std::chrono::milliseconds> expires = {};
     decltype(JobOptions::on_failure) on_failure = {};
     MiddlewareList middleware = {};
-    HandlerFunction call = {}; // null for a batch handler, and for an unknown kind
+    HandlerFunction call = {};   // null for a batch handler, and for an unknown kind
+    bool takes_delivery = false; // see Handler
 
     [[nodiscard]] bool is_last(int attempt) const noexcept {
         return max_attempts && attempt >= *max_attempts;

@@ -816,6 +816,26 @@ TEST_P(GuardedSteps, fail_in_a_table_without_attempts_and_the_mark_does_not_rese
     EXPECT_EQ(trace(), "fails fails stops stops stops");
 }
 
+TEST_P(GuardedSteps, fail_if_their_row_cannot_be_marked) {
+    const auto description = describe(strategy(), {.headers = false}, "plain");
+    create_table(database(), "plain");
+    const auto handler = [&](Text job, const Delivery& delivery) {
+        if (note(job) > 0) return;
+        const Workflow flow(delivery);
+        flow.step("charge", [] {});
+        flow.halt();
+    };
+    workers.emplace(broker())
+        .subscribe(description, "q", handler)
+        .poll_interval(often)
+        .dead_letter("dead")
+        .max_attempts(1);
+    insert(session(), {.id = 1}, "plain");
+    workers->start();
+    ASSERT_TRUE(eventually([&] { return rows("plain WHERE queue = 'q'") == 0; }));
+    EXPECT_EQ(rows("plain WHERE queue = 'dead'"), 1);
+}
+
 TEST_P(GuardedStepsOnLeases, fail_after_a_crash_which_leaves_no_mark) {
     const auto id = push_plain();
     run_guarded([&](Flow flow) { flow.sleep("rest", 24h); });
@@ -858,6 +878,38 @@ using GuardedStepsOnPostgres = GuardedSteps;
 ROWQ_CASES(GuardedStepsOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
+
+using GuardedStepsOnRowLocks = GuardedSteps;
+ROWQ_CASES(GuardedStepsOnRowLocks, cases_where([](const Case& c) {
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::row_lock;
+           }));
+
+TEST_P(GuardedStepsOnRowLocks, cost_a_round_trip_only_for_a_handler_that_can_take_steps) {
+    constexpr int jobs = 300;
+    const auto round_trips_of = [&](auto handler) {
+        push_numbers(jobs, {});
+        RelayTo between(database());
+        Broker worker(between.url(), options());
+        worker.subscribe(table, "q", handler).workers(1).drain();
+        worker.run();
+        return between.round_trips();
+    };
+    const int plain = round_trips_of([](Text) {});
+    const int with_delivery = round_trips_of([](Text, const Delivery&) {});
+    EXPECT_GT(with_delivery - plain, jobs / 2);
+    EXPECT_LT(with_delivery - plain, 3 * jobs / 2);
+}
+
+TEST_P(GuardedStepsOnRowLocks, keep_no_lock_on_the_journal_and_outlast_its_table) {
+    push_plain();
+    work([&](Text, const Delivery&) { note("run"), gate.wait(); });
+    ASSERT_TRUE(reaches("run"));
+    session().run("ALTER TABLE rowq_promises RENAME TO former_promises");
+    gate.open();
+    push_plain();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 2)) << recorder->troubles();
+    EXPECT_EQ(trace(), "run run");
+}
 
 TEST_P(GuardedStepsOnPostgres, cost_an_unmarked_first_attempt_no_read) {
     run([](Flow) {});

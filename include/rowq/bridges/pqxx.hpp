@@ -2,6 +2,7 @@
 // connection, `flow.step("debit", connection, [](pqxx::work& transaction) { .. })`.
 #pragma once
 
+#include <rowq/error.hpp>
 #include <rowq/session.hpp>
 #include <rowq/step.hpp>
 
@@ -14,14 +15,31 @@
 
 #include <concepts>
 #include <optional>
+#include <string>
 
-/// Converts any libpqxx transaction except pqxx::nontransaction to a Session.
+/// Converts any libpqxx transaction except pqxx::nontransaction to a Session. Throws
+/// `invalid_config` if the transaction has ended.
 /// @provisional
 template <std::derived_from<pqxx::dbtransaction> Transaction>
 struct rowq::detail::SessionOf<Transaction> {
     [[nodiscard]] static NativeSession of(pqxx::dbtransaction& transaction) {
-        // libpqxx begins a subtransaction lazily, so force it to begin with an empty statement.
-        if (dynamic_cast<pqxx::subtransaction*>(&transaction) != nullptr) transaction.exec("");
+        // Only a statement shows whether libpqxx has ended the transaction, because its connection
+        // may be in another by now. The statement also begins a subtransaction, which is lazy.
+        try {
+            transaction.exec("");
+        } catch (const pqxx::usage_error& error) {
+            throw Error(
+                ErrorCode::invalid_config,
+                "the libpqxx transaction has ended or is busy, so nothing was written: pass one "
+                "that is open. For a job that must survive a rollback, call push(job) without a "
+                "transaction. libpqxx says: " +
+                    std::string(error.what()));
+        } catch (const pqxx::failure& error) {
+            throw Error(
+                ErrorCode::database,
+                "the libpqxx transaction has failed: " + std::string(error.what()),
+                {.retryable = true, .connection_lost = true});
+        }
         // libpqxx exposes its raw connection only to subclasses of largeobject.
         struct LargeObject : pqxx::largeobject {
             using pqxx::largeobject::raw_connection;

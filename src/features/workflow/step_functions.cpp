@@ -2,6 +2,7 @@
 
 #include "core/foundation/platform/threads.hpp"
 #include "core/storage/db/conflict_retry.hpp"
+#include "core/storage/db/tx_scope.hpp"
 #include "core/storage/sql/postgres/citus.hpp"
 #include "features/workflow/sql/jobs.hpp"
 
@@ -66,6 +67,7 @@ void try_with_tx(OpenSteps& steps, std::size_t index, const StepBody& body, bool
     auto value = [&] {
         const std::shared_ptr<void> at_end(nullptr, [&](void*) { writes->close(); });
         const InStep in_step(run);
+        const db::TxScope scope(*database, [&] { return writes->begun(); });
         auto tx = Access::make<Tx>(writes);
         return body(tx);
     }();

@@ -91,6 +91,30 @@ ROWQ_CASES(BridgesOfPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres;
            }));
 
+TEST_P(BridgesOfPostgres, a_libpqxx_transaction_that_has_ended_is_refused) {
+    Broker broker = this->broker();
+    const Publisher<std::string> publisher(broker, jobs(), "q");
+    const auto expect_refusal = [&](auto& ended) {
+        const auto error = error_of([&] { publisher.push(ended, "escaped"); });
+        ASSERT_TRUE(error);
+        EXPECT_EQ(error->code(), ErrorCode::invalid_config);
+    };
+    pqxx::connection own(url());
+    pqxx::work aborted(own);
+    aborted.abort();
+    expect_refusal(aborted);
+    pqxx::work kept(own);
+    publisher.push(kept, "kept");
+    expect_refusal(aborted);
+    pqxx::subtransaction within(kept);
+    publisher.push(within, "given up");
+    within.abort();
+    expect_refusal(within);
+    kept.commit();
+    expect_refusal(kept);
+    expect_committed();
+}
+
 TEST_P(BridgesOfPostgres, a_step_commits_on_a_libpqxx_connection) {
     session().run("CREATE TABLE ledger (entry text)");
     pqxx::connection own(url());

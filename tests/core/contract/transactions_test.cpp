@@ -197,6 +197,53 @@ TEST_P(Transactions, failed_statement_aborts_the_transaction) {
     EXPECT_EQ(count(), 1);
 }
 
+TEST_P(Transactions, a_push_beside_one_that_has_begun_is_refused) {
+    add({.id = 100});
+    auto broker = this->broker();
+    const Publisher<std::string> next(broker, jobs(), "next");
+    std::optional<Error> refused;
+    const auto handler = [&](const std::string&, const Delivery& delivery, Tx& tx) {
+        next.push("before");
+        note(tx, delivery, "paid");
+        refused = error_of([&] { next.push("beside"); });
+        return drop();
+    };
+    broker.subscribe(jobs(), "q", handler);
+    broker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop)) << recorder->troubles();
+    broker.stop();
+    ASSERT_TRUE(refused);
+    EXPECT_EQ(refused->code(), ErrorCode::invalid_config);
+    EXPECT_NE(refused->text().find("before the first statement"), std::string::npos);
+    EXPECT_EQ(session().column("SELECT payload FROM jobs"), std::vector<std::string>{"before"});
+}
+
+using TransactionsBesideOthers = Transactions;
+ROWQ_CASES(TransactionsBesideOthers, cases_where([](const Case& c) {
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(TransactionsBesideOthers, let_another_broker_and_the_failure_policy_push) {
+    add({.id = 100});
+    auto broker = this->broker();
+    auto other = this->broker();
+    const Publisher<std::string> own(broker, jobs(), "next");
+    const Publisher<std::string> separate(other, jobs(), "next");
+    const auto handler = [&](const std::string&, const Delivery& delivery, Tx& tx) {
+        note(tx, delivery, "paid");
+        separate.push("audit");
+        throw std::runtime_error("declined");
+    };
+    broker.subscribe(jobs(), "q", handler).on_failure([&](const std::exception&, const Delivery&) {
+        own.push("alert");
+        return drop();
+    });
+    broker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::drop)) << recorder->troubles();
+    EXPECT_EQ(count("queue = 'next'"), 2);
+    EXPECT_EQ(noted(), 0);
+}
+
 TEST_P(Transactions, rows_pushed_in_it_appear_with_the_ack) {
     add({.id = 1});
     auto broker = this->broker();

@@ -1,5 +1,8 @@
 #include "core/engine/consume/executor.hpp"
 
+#include "core/storage/db/tx_scope.hpp"
+
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <stdexcept>
@@ -113,6 +116,11 @@ Executor::MiddlewareResult Executor::call_middleware(
 }
 
 void Executor::call_handler(const JobPolicy& policy, std::span<Execution* const> executions) const {
+    std::optional<db::TxScope> scope;
+    if (handler_.writes)
+        scope.emplace(queue_.database, [&executions] {
+            return std::ranges::any_of(executions, [](auto* one) { return one->job->wrote(); });
+        });
     if (handler_.call_batch) return call_batch(executions);
     Execution& execution = *executions.front();
     if (const auto outcome = policy.call(execution.delivery))

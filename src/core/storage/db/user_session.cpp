@@ -3,6 +3,7 @@
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/db/conflict_retry.hpp"
 #include "core/storage/db/database.hpp"
+#include "core/storage/db/tx_scope.hpp"
 
 #include <rowq/error.hpp>
 
@@ -105,6 +106,7 @@ std::string ClientUserSession::rewritten(const Call& call, std::vector<Value>& v
 std::unique_ptr<UserSession> open_user_session(Database& database, const SessionTarget& target) {
     if (target.client != nullptr)
         return std::make_unique<ClientUserSession>(*target.client, database.kind());
+    if (!target.native && target.tx == nullptr) TxScope::refuse_separate_write(database);
     if (!target.native) return nullptr;
     check_library(target.native->library, library_of(database.kind()));
     if (target.native->handle == nullptr) reject_user_connection("it is null");

@@ -59,7 +59,8 @@ private:
 
 class Database;
 
-// Null unless `target` is a connection of the application's own. Throws `invalid_config` if that is unusable.
+// Null unless `target` is a connection of the application's own. Throws `invalid_config` if that is unusable,
+// or if `target` is empty although the thread's Tx has begun.
 [[nodiscard]] std::unique_ptr<UserSession> open_user_session(
     Database& database, const SessionTarget& target);
 

@@ -836,6 +836,23 @@ TEST_P(GuardedSteps, fail_if_their_row_cannot_be_marked) {
     EXPECT_EQ(rows("plain WHERE queue = 'dead'"), 1);
 }
 
+TEST_P(DurableSteps, refuse_a_push_or_an_event_beside_their_transaction) {
+    const auto id = push("x");
+    run([&](Flow flow) {
+        flow.step("pay", [&](Tx& tx) {
+            tx.run("INSERT INTO ledger VALUES ('paid')");
+            const Publisher<std::string> own(*workers, table, "other");
+            const auto code = ErrorCode::invalid_config;
+            expect_error(code, "pass the Tx", [&] { return own.push("receipt"); });
+            expect_error(code, "pass the Tx", [&] {
+                return WorkflowClient(*workers, table).send_event("paid");
+            });
+        });
+    });
+    EXPECT_EQ(fate(id), done);
+    EXPECT_EQ(count("queue = 'other'"), 0);
+}
+
 TEST_P(GuardedStepsOnLeases, fail_after_a_crash_which_leaves_no_mark) {
     const auto id = push_plain();
     run_guarded([&](Flow flow) { flow.sleep("rest", 24h); });

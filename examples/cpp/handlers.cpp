@@ -38,9 +38,8 @@ int main() {
     // begin: timeout
     const auto export_all = [](const std::string&, const rowq::Delivery& delivery) {
         while (export_next_page()) {
-            if (delivery.stop_token().stop_requested()) return rowq::retry(); // gives up
+            if (delivery.abort_token().stop_requested()) return; // gives up
         }
-        return rowq::ack();
     };
     broker.subscribe(jobs, "exports", export_all).timeout(200ms).max_attempts(1).drain();
     // end: timeout

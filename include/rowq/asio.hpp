@@ -33,7 +33,7 @@ using Awaitable = adapter::net::awaitable<T>;
 /// The coroutine gets Asio's terminal cancellation on a timeout, a cancel or a lost claim, and when the
 /// grace period of a shutdown ends. What it awaits then throws, and the job is settled as for a plain
 /// handler that throws after seeing its stop token. If the coroutine catches the error and returns an
-/// outcome while it still has its claim, that counts.
+/// outcome while it still has its claim, that counts. If it returns nothing, it has given up, as by retry().
 ///
 /// @param executor Runs the coroutines, each on a strand of its own, so it may have several threads.
 ///   They must keep running until the broker has stopped.

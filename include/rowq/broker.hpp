@@ -232,8 +232,8 @@ public:
     ///
     /// T is the decoded payload, or the row type in row mode. A handler takes one of:
     /// - `(const T&)` or `(const T&, const Delivery&)`, optionally followed by `Tx&`. It returns an
-    ///   Outcome, or acks by returning void. Any other return type does not compile; a job's result
-    ///   is given to Delivery::set_result().
+    ///   Outcome, or void, which acks unless it has given up; see Delivery::abort_token(). Any other
+    ///   return type does not compile; a job's result is given to Delivery::set_result().
     /// - `(const T&, Delivery&&)`. It owns the delivery and returns void. It must settle the delivery
     ///   or move it elsewhere, or the job runs again at once.
     /// - `(std::span<const T>)` or `(std::span<const T>, std::span<const Delivery>)` for batches.

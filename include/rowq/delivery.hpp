@@ -28,7 +28,7 @@ namespace rowq {
 /// ends, then releases the job. Once the broker is destroyed, the delivery can be read and
 /// destroyed but not settled.
 /// @par Thread safety
-/// Use from one thread at a time. stop_token() may be called from any thread.
+/// Use from one thread at a time. stop_token() and abort_token() may be called from any thread.
 class Delivery {
 public:
     /// Creates an empty delivery, to be assigned later.
@@ -88,24 +88,35 @@ public:
     /// Pass it as PushOptions::trace to continue the trace.
     [[nodiscard]] TraceContext trace() const { return TraceContext::from_headers(headers()); }
 
-    /// Returns a token that is triggered when the lease or lock is lost, the broker stops, the job
-    /// is cancelled or it exceeds Subscription::timeout(). Long-running handlers should check it.
+    /// Returns a token that is triggered at an abort: when the job exceeds Subscription::timeout(),
+    /// is cancelled or loses its lease or lock, and when the grace period of a shutdown ends. Pass
+    /// it to work that should finish during a deploy.
+    ///
+    /// If a `void` handler has taken this token and returns after it was triggered, that counts as
+    /// retry(). So it does once lost(), maybe_lost(), cancelled() or timed_out() has returned true.
+    [[nodiscard]] std::stop_token abort_token() const {
+        state().heeds_abort = true;
+        return state().abort_token();
+    }
+
+    /// Like abort_token(), but also triggered as soon as a shutdown begins. Check it in work that
+    /// would outlast the grace period.
     [[nodiscard]] std::stop_token stop_token() const { return state().stop_token(); }
 
     /// True once the lease or lock is known to be lost. Another worker may be running the job, and
     /// settle() will fail.
-    [[nodiscard]] bool lost() const { return state().lost(); }
+    [[nodiscard]] bool lost() const { return heeded(state().lost()); }
 
     /// True if lost() is, or once the lease has expired before the database answered its renewal.
     /// Another worker may be running the job, but settle() succeeds if none has taken it over.
-    [[nodiscard]] bool maybe_lost() const { return state().maybe_lost(); }
+    [[nodiscard]] bool maybe_lost() const { return heeded(state().maybe_lost()); }
 
     /// True once an operator has cancelled or deleted the job. It will not run again, unless it is
     /// redriven. An ack still completes it; any other outcome carries out the cancellation.
-    [[nodiscard]] bool cancelled() const { return state().cancelled(); }
+    [[nodiscard]] bool cancelled() const { return heeded(state().cancelled()); }
 
     /// True once the job has exceeded Subscription::timeout().
-    [[nodiscard]] bool timed_out() const { return state().timed_out(); }
+    [[nodiscard]] bool timed_out() const { return heeded(state().timed_out()); }
 
     /// True if the job was pushed with PushOptions::keep_result or into a job group.
     [[nodiscard]] ROWQ_API bool keeps_result() const;
@@ -191,6 +202,11 @@ private:
     [[nodiscard]] std::shared_ptr<detail::DeliveryState> take_state() {
         static_cast<void>(state());
         return std::move(state_);
+    }
+
+    [[nodiscard]] bool heeded(bool is_aborted) const {
+        if (is_aborted) state().heeds_abort = true;
+        return is_aborted;
     }
 
     ROWQ_API void set_encoded_result(std::string value) const;

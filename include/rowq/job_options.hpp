@@ -57,8 +57,8 @@ class JobOptionSetters {
 public:
     /// Limits the time from the start of a handler until the job's outcome. Default: no limit.
     ///
-    /// At the limit, the job's stop token fires and the observer gets `timed_out`. If the handler
-    /// then throws or returns retry(), the attempt fails with a timeout error and
+    /// At the limit, the job's tokens fire and the observer gets `timed_out`. If the handler then
+    /// throws or gives up (see Delivery::abort_token()), the attempt fails with a timeout error and
     /// Subscription::on_failure() applies. Any other outcome stands. A coroutine is also
     /// cancelled; see on_executor().
     ///

@@ -55,13 +55,14 @@ struct ConfirmingSink final : rowq::relay::Sink {
 
 std::atomic<bool> is_waiting = false;
 
-void handle(const std::string& job, const rowq::Delivery& delivery, rowq::Tx& tx) {
+rowq::Outcome handle(const std::string& job, const rowq::Delivery& delivery, rowq::Tx& tx) {
     if (job == "exit") std::exit(0);
     if (job == "at exit") {
         is_waiting = true;
         wait_until([&] { return delivery.stop_token().stop_requested(); });
     }
     tx.run("INSERT INTO ledger VALUES ('" + job + "')");
+    return rowq::ack();
 }
 
 class Application {

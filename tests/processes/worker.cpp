@@ -229,6 +229,7 @@ void serve(const Arguments& arguments) {
         for (std::size_t i = 0; i < payloads.size(); ++i) {
             if (!deliveries[i].lost()) handler(payloads[i], deliveries[i]);
         }
+        return ack();
     };
     auto subscription =
         arguments.number("ledger", 0) == 1

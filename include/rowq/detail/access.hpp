@@ -37,6 +37,7 @@ struct Access {
 
     // Returns the internal state of a Delivery or a Tx.
     [[nodiscard]] static auto& state(const auto& handle) { return handle.state(); }
+    [[nodiscard]] static auto shared_state(const auto& handle) noexcept { return handle.state_; }
     [[nodiscard]] static bool moved_from(const auto& handle) noexcept { return !handle.state_; }
 };
 

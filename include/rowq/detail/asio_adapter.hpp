@@ -36,9 +36,10 @@ inline void fail(Delivery& delivery, const std::exception_ptr& thrown) {
     }
 }
 
-inline net::awaitable<Outcome> acked(net::awaitable<void> running) {
+inline net::awaitable<Outcome> with_outcome(
+    net::awaitable<void> running, const Delivery& delivery) {
     co_await std::move(running);
-    co_return ack();
+    co_return outcome_of_return({&delivery, 1});
 }
 
 // Starts the handler's coroutine and owns everything it refers to except the delivery. Type-erased
@@ -51,9 +52,11 @@ struct CancelCoroutine {
 #if ROWQ_ASIO_CANCELS
     net::any_io_executor strand;
     std::weak_ptr<net::cancellation_signal> signal; // expires when the coroutine has ended
+    std::weak_ptr<DeliveryState> job;
 
     void operator()() const {
-        net::post(strand, [weak = signal] {
+        net::post(strand, [weak = signal, weak_job = job] {
+            if (const auto state = weak_job.lock()) state->heeds_abort = true;
             if (const auto alive = weak.lock()) alive->emit(net::cancellation_type::terminal);
         });
     }
@@ -88,9 +91,10 @@ inline void spawn_coroutine(const net::any_io_executor& executor, Begin begin, D
     const net::any_io_executor strand = net::make_strand(executor);
 #if ROWQ_ASIO_CANCELS
     const auto signal = std::make_shared<net::cancellation_signal>();
+    CancelCoroutine cancel{strand, signal, Access::shared_state(delivery)};
     // The completion handler owns the signal, which must last as long as the coroutine.
     net::co_spawn(
-        strand, run_coroutine(std::move(begin), std::move(delivery), {strand, signal}),
+        strand, run_coroutine(std::move(begin), std::move(delivery), std::move(cancel)),
         net::bind_cancellation_slot(signal->slot(), [signal](const std::exception_ptr&) {}));
 #else
     net::co_spawn(
@@ -119,7 +123,7 @@ template <class F, class Job>
                 return handler(job);
         };
         if constexpr (acks)
-            return acked(call());
+            return with_outcome(call(), delivery);
         else
             return call();
     } else {

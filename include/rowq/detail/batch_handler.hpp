@@ -85,7 +85,7 @@ template <class F, class T>
     using Result = typename Signature<F>::result;
     if constexpr (std::is_void_v<Result>) {
         invoke_handler();
-        return std::vector<Outcome>(rows.size(), ack());
+        return std::vector<Outcome>(rows.size(), outcome_of_return(deliveries));
     } else if constexpr (std::is_same_v<Result, Outcome>) {
         return std::vector<Outcome>(rows.size(), invoke_handler());
     } else {

@@ -8,6 +8,7 @@
 #include <rowq/outcome.hpp>
 #include <rowq/value.hpp>
 
+#include <atomic>
 #include <cstdint>
 #include <exception>
 #include <functional>
@@ -59,6 +60,9 @@ public:
     [[nodiscard]] virtual std::stop_token stop_token() const = 0;
     // Like stop_token(), but a shutdown triggers it only when the grace period ends.
     [[nodiscard]] virtual std::stop_token abort_token() const { return stop_token(); }
+    // Whether a handler that returns nothing has given up: it may have seen a request to stop, and
+    // so have left its work unfinished.
+    [[nodiscard]] virtual bool has_given_up() const { return false; }
     [[nodiscard]] virtual bool lost() const noexcept = 0;
     [[nodiscard]] virtual bool maybe_lost() const noexcept { return lost(); }
     [[nodiscard]] virtual bool cancelled() const noexcept { return false; }
@@ -72,6 +76,8 @@ public:
 
     Content content;
     std::string error_message; // of Delivery::set_error()
+    // The handler has taken the abort token, or has learnt of an abort in another way.
+    std::atomic<bool> heeds_abort = false;
 };
 
 // Thrown when a payload or row cannot be converted to the handler's parameter type.

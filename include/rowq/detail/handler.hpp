@@ -8,9 +8,11 @@
 #include <rowq/table.hpp>
 #include <rowq/tx.hpp>
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <tuple>
 #include <type_traits>
 #include <utility>
@@ -107,6 +109,12 @@ inline void check_not_moved(const Tx& tx) {
             "pass the Tx on by reference, or move it back before returning");
 }
 
+// The outcome of all jobs of a handler that has returned nothing.
+[[nodiscard]] inline Outcome outcome_of_return(std::span<const Delivery> deliveries) {
+    const auto has_given_up = [](const Delivery& one) { return Access::state(one).has_given_up(); };
+    return std::any_of(deliveries.begin(), deliveries.end(), has_given_up) ? retry() : ack();
+}
+
 template <class F, class Job>
 [[nodiscard]] std::optional<Outcome> call(F& handler, Delivery& delivery, Job& job) {
     using Result = typename Signature<F>::result;
@@ -116,7 +124,7 @@ template <class F, class Job>
     std::optional<Outcome> outcome;
     if constexpr (std::is_void_v<Result>) {
         invoke(handler, std::forward<First>(job), delivery, tx);
-        if (!owns_delivery<F>) outcome = ack();
+        if (!owns_delivery<F>) outcome = outcome_of_return({&delivery, 1});
     } else {
         outcome = invoke(handler, std::forward<First>(job), delivery, tx);
     }

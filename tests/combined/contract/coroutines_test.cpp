@@ -200,15 +200,44 @@ TEST_P(Coroutines, are_cancelled_by_a_shutdown_a_cancel_and_a_lost_claim) {
     EXPECT_EQ(count("id = 3 AND attempt = 1 AND locked_until IS NULL"), 1);
 }
 
+TEST_P(Coroutines, that_catch_their_cancellation_and_return_nothing_have_given_up) {
+    add({.id = 1});
+    Broker broker = this->broker();
+    const auto handler = [](const std::string&) -> asio::awaitable<void> {
+        try {
+            co_await pause(1h);
+        } catch (const std::system_error&) {
+            co_return;
+        }
+    };
+    broker.subscribe(jobs(), "q", on_executor(executor(), handler)).timeout(20ms).backoff(1h, 1h);
+    broker.start();
+    ASSERT_TRUE(eventually_reported(BrokerEvent::Type::settled));
+    EXPECT_EQ(recorder->settled(Outcome::Type::retry_after), 1U);
+}
+
+TEST_P(Coroutines, that_end_before_their_cancellation_reaches_them_are_acked) {
+    add({.id = 1});
+    Broker broker = this->broker();
+    const auto handler = [&](const std::string&) -> asio::awaitable<void> {
+        EXPECT_TRUE(eventually_reported(BrokerEvent::Type::timed_out));
+        co_return;
+    };
+    broker.subscribe(jobs(), "q", on_executor(executor(), handler)).timeout(500ms);
+    broker.start();
+    EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
+}
+
 TEST_P(Coroutines, may_finish_in_the_grace_period) {
     add({.id = 1});
     std::atomic<bool> begun = false;
     Broker broker = this->broker();
     const auto handler = [&](const std::string&,
-                             const Delivery& delivery) -> asio::awaitable<void> {
+                             const Delivery& delivery) -> asio::awaitable<Outcome> {
         begun = true;
         while (!delivery.stop_token().stop_requested()) co_await pause(1ms);
         for (int i = 0; i < 5; ++i) co_await pause(1ms);
+        co_return ack();
     };
     broker.subscribe(jobs(), "q", on_executor(executor(), handler));
     broker.start();

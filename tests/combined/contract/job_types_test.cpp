@@ -199,6 +199,7 @@ TEST_P(JobTypes, a_copy_of_a_publisher_lasts_as_long_as_its_handler) {
             const auto stop = job.stop_token();
             while (!stop.stop_requested()) std::this_thread::sleep_for(1ms);
             original.push(Foreign{});
+            return ack();
         });
         local.start();
         ASSERT_TRUE(eventually_reported(BrokerEvent::Type::started));

@@ -205,6 +205,7 @@ TEST_P(
             jobs(), "q",
             [&](const std::string&, const Delivery& delivery) {
                 if (++runs == 1) stopped += gate.wait_for_stop(delivery.stop_token()) ? 1 : 0;
+                return ack();
             })
         .poll_interval(often);
     broker.start();

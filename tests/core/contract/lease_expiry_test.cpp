@@ -113,6 +113,7 @@ TEST_P(LeaseExpiry, expiry_is_reported_and_the_job_can_still_be_settled) {
             [&](const std::string&, const Delivery& delivery) {
                 stopped = gate.wait_for_stop(delivery.stop_token());
                 gate.wait();
+                return ack();
             })
         .poll_interval(1h)
         .lease(1s);

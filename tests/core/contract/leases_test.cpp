@@ -121,6 +121,7 @@ TEST_P(Leases, that_are_taken_over_stop_the_handler_and_refuse_its_ack) {
             [&](const std::string&, const Delivery& delivery) {
                 stopped = gate.wait_for_stop(delivery.stop_token());
                 lost = eventually([&] { return delivery.lost(); });
+                return ack();
             })
         .poll_interval(often)
         .lease(short_lease);
@@ -259,6 +260,7 @@ TEST_P(Leases, reclaiming_a_manually_cleared_lease_stops_the_first_run) {
             jobs(), "q",
             [&](const std::string&, const Delivery& delivery) {
                 if (++runs == 1) stopped += gate.wait_for_stop(delivery.stop_token()) ? 1 : 0;
+                return ack();
             })
         .workers(2)
         .poll_interval(often);

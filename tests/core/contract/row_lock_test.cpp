@@ -94,9 +94,10 @@ TEST_P(RowLockOnServers, lost_lock_stops_the_handler_and_redelivers_the_job) {
         .subscribe(
             jobs(), "q",
             [&](const std::string&, const Delivery& delivery) {
-                if (++runs > 1) return;
+                if (++runs > 1) return ack();
                 stopped += gate.wait_for_stop(delivery.stop_token()) ? 1 : 0;
                 lost = delivery.lost();
+                return ack();
             })
         .poll_interval(often);
     broker.start();

@@ -26,6 +26,7 @@ TEST_P(Stopping, waits_for_running_handlers_and_settles_them) {
             jobs(), "q",
             [&](const std::string&, const Delivery& delivery) {
                 gate.wait_for_stop(delivery.stop_token());
+                return ack();
             })
         .workers(3)
         .poll_interval(often);
@@ -373,6 +374,7 @@ TEST_P(StoppingLeases, signals_all_subscriptions_before_waiting) {
             jobs(), "second",
             [&](const std::string&, const Delivery& delivery) {
                 second_told = gate.wait_for_stop(delivery.stop_token());
+                return ack();
             })
         .poll_interval(often);
     broker.start();

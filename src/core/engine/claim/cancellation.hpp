@@ -39,7 +39,14 @@ public:
         trigger(abort_);
     }
     [[nodiscard]] bool stop_requested() const noexcept { return stop_.requested; }
+    [[nodiscard]] bool abort_requested() const noexcept { return abort_.requested; }
 
+    // Whether a stop_token() has been handed out and triggered.
+    [[nodiscard]] bool has_stopped_token() {
+        if (!stop_requested()) return false;
+        const std::lock_guard lock(mutex_);
+        return stop_.source.stop_possible();
+    }
     // Whether the handler can have seen a request, because it has asked for a token.
     [[nodiscard]] bool observed() {
         const std::lock_guard lock(mutex_);

@@ -210,6 +210,12 @@ bool Job::interrupt(Interruption reason) {
     return true;
 }
 
+// A handler can read the reason for an abort before the tokens have been triggered.
+bool Job::has_given_up() const {
+    return signal_->has_stopped_token() ||
+           (heeds_abort && (signal_->abort_requested() || interruptions_ != 0 || maybe_lost()));
+}
+
 bool Job::must_stop() {
     const auto completer = live_completer();
     return !completer || completer->policy().must_stop(*this);

@@ -231,6 +231,7 @@ public:
     void release_unsettled() noexcept override;
     [[nodiscard]] std::stop_token stop_token() const override { return signal_->stop_token(); }
     [[nodiscard]] std::stop_token abort_token() const override { return signal_->abort_token(); }
+    [[nodiscard]] bool has_given_up() const override;
     [[nodiscard]] bool lost() const noexcept override { return signal_->lost; }
     [[nodiscard]] bool maybe_lost() const noexcept override { return lost() || signal_->expired; }
     [[nodiscard]] std::shared_ptr<TxState> open_transaction() override;

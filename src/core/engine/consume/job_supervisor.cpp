@@ -78,7 +78,7 @@ JobSupervisor::Time JobSupervisor::check_timeouts(Time now) const {
         if (now >= stuck_at && job.interrupt(Job::Interruption::stuck)) {
             const auto text = fmt::format(
                 "job {} is stuck: it still has no outcome {} ms after its timeout; make the "
-                "handler check Delivery::stop_token(), and restart this process to free the job",
+                "handler check Delivery::abort_token(), and restart this process to free the job",
                 rowq::to_string(job.id()), policy.stuck_after.count());
             reporter_.report({.type = BrokerEvent::Type::stuck, .text = text}, &job);
         }

@@ -79,6 +79,7 @@ public:
     void fail(const std::exception&) override {}
     void release_unsettled() noexcept override {}
     [[nodiscard]] std::stop_token stop_token() const override { return job_.stop_token(); }
+    [[nodiscard]] std::stop_token abort_token() const override { return job_.abort_token(); }
     [[nodiscard]] bool lost() const noexcept override { return job_.lost(); }
     [[nodiscard]] bool maybe_lost() const noexcept override { return job_.maybe_lost(); }
     [[nodiscard]] bool timed_out() const noexcept override { return job_.timed_out(); }

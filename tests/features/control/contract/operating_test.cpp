@@ -124,12 +124,25 @@ TEST_P(Operating, a_cancelled_job_is_done_if_its_handler_acks_anyway) {
     auto worker = broker();
     worker.subscribe(mortal_jobs(), "q", [](const std::string&, const Delivery& delivery) {
         wait_for_stop_token(delivery);
+        return ack();
     });
     worker.start();
     ASSERT_TRUE(eventually_reported(BrokerEvent::Type::started));
     EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
     EXPECT_TRUE(eventually_settled(Outcome::Type::ack));
     EXPECT_EQ(count(), 0);
+}
+
+TEST_P(Operating, a_cancel_is_carried_out_if_its_handler_sees_it_and_returns_nothing) {
+    add({.id = 1});
+    auto worker = broker();
+    worker.subscribe(mortal_jobs(), "q", [](const std::string&, const Delivery& delivery) {
+        EXPECT_TRUE(eventually([&] { return delivery.cancelled(); }));
+    });
+    worker.start();
+    ASSERT_TRUE(eventually_reported(BrokerEvent::Type::started));
+    EXPECT_EQ(admin().cancel(1, soon), CancelResult::cancelled);
+    EXPECT_EQ(cancelled_rows(), 1);
 }
 
 TEST_P(Operating, an_interrupted_job_does_not_move_to_a_process_that_reads_the_request_later) {

@@ -118,14 +118,15 @@ class Delivery:
     wait has not been awaited by the next step or wait, or when the task returns.
     """
 
-    __slots__ = ("__weakref__", "_calls", "_job", "_raised_for", "_retry_on", "_task")
+    __slots__ = ("__weakref__", "_calls", "_has_asked", "_job", "_raised_for", "_retry_on", "_task")
 
     def __init__(self, task: Task[..., Any], job: _protocol.Job, retry_on: Exceptions) -> None:
         self._task = task
         self._job = job
         self._retry_on = retry_on
         self._calls: Calls | None = None  # a task without steps does not pay for it
-        self._raised_for = ""  # the cause for which `raise_if_stop_requested` has raised
+        self._raised_for = ""  # the cause for which the run has raised, or has given up
+        self._has_asked = False  # `stop_requested` has been read since the latest return
 
     @property
     def id(self) -> Id:
@@ -165,7 +166,12 @@ class Delivery:
 
     @property
     def stop_requested(self) -> bool:
-        """True after a timeout, a cancellation or a lost claim, and while the worker stops."""
+        """True after a timeout, a cancellation or a lost claim, and while the worker stops.
+
+        A task that has read it, and returns after a timeout, a cancellation, a lost claim or the
+        grace period, has given up. That counts as raising `Interrupted`.
+        """
+        self._has_asked = True
         return bool(self._job.interruption)
 
     def raise_if_stop_requested(self) -> None:
@@ -356,6 +362,9 @@ class Delivery:
 
         Raises any interruption again, and refuses a wait that was not awaited.
         """
+        if self._has_asked and self._job.must_stop:
+            self._raised_for = self._job.interruption
+        self._has_asked = False
         if cause := self._job.forced_by or self._raised_for:
             raise interruption_for(cause)
         if self._calls:

@@ -140,6 +140,27 @@ def test_a_task_that_only_asks_whether_to_stop_may_still_succeed(app):
     assert job.result(SOON) == "enough"
 
 
+@pytest.mark.parametrize("cause", ["timeout", "cancel", "shutdown"])
+def test_a_task_on_a_thread_that_asks_and_returns_after_an_abort_has_given_up(app, cause):
+    started = threading.Event()
+
+    @app.task(max_attempts=1, timeout=0.1 if cause == "timeout" else SOON)
+    def task():
+        started.set()
+        eventually(lambda: rowq.current_job().stop_requested)
+        eventually(lambda: rowq.current_job()._job.must_stop)  # outlasts the grace period
+
+    job = task.push()
+    with rowq.Worker(app, rowq.WorkerOptions(grace=0)):
+        assert started.wait(SOON)
+        if cause == "cancel":
+            job.cancel()
+        if cause != "shutdown":
+            eventually(job.runs)
+    outcome = {"timeout": "dead", "cancel": "cancelled", "shutdown": "interrupted"}[cause]
+    assert [run.outcome for run in eventually(job.runs)] == [outcome]
+
+
 def test_an_embedded_thread_keeps_its_job_beyond_its_timeout(app, caplog):
     @app.task(timeout=0.01, keep_result=True)
     def task():

@@ -9,6 +9,7 @@ import os
 import sqlite3
 import threading
 import time
+from concurrent.futures import Future, ThreadPoolExecutor
 from datetime import datetime, timedelta
 
 import pytest
@@ -258,6 +259,23 @@ async def forgets_to_await():
     return asyncio.sleep(0)
 
 
+async def forgets_to_gather():
+    return [asyncio.sleep(0) for _ in range(3)]
+
+
+async def forgets_to_await_its_tasks():
+    return {asyncio.create_task(asyncio.sleep(SOON))}
+
+
+async def forgets_to_await_the_gathering():
+    return asyncio.gather(asyncio.sleep(SOON))
+
+
+def hides_a_failure():
+    with ThreadPoolExecutor() as pool:
+        return [pool.submit(int, "x")]
+
+
 UNRUN = [
     lambda: yields(),
     lambda: yields_async(),
@@ -265,7 +283,25 @@ UNRUN = [
     lambda: contextlib.contextmanager(yields)(),
     lambda: map(print, "x"),
     forgets_to_await,
+    forgets_to_gather,
+    forgets_to_await_its_tasks,
+    forgets_to_await_the_gathering,
+    hides_a_failure,
+    lambda: {"mail": yields()},
+    lambda: (1, Future()),
 ]
+
+
+def test_a_task_may_return_work_that_it_has_awaited(app):
+    @app.task
+    async def gathers():
+        work = [asyncio.sleep(0), asyncio.create_task(asyncio.sleep(0))]
+        await asyncio.gather(*work)
+        return work
+
+    job = gathers.push()
+    drain(app)
+    assert [run.outcome for run in job.runs()] == ["succeeded"]
 
 
 def test_a_task_that_returns_work_which_has_not_run_is_dead(app):

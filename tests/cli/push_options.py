@@ -59,6 +59,12 @@ LISTS = {
     "the type NewJob in rowq.mjs": (
         names("examples/resident/node/rowq.mjs", r"@typedef \{\{payload:.*?\}\} NewJob", r"(\w+)\?:"),
         IN_PROTOCOL, {}),
+    "JOB_OPTIONS in rowq.mjs": (
+        names("examples/resident/node/rowq.mjs", r"const JOB_OPTIONS = \[.*?\]", r'"(\w+)"'), IN_PROTOCOL, {}),
+    "jobOptions in rowq.go": (
+        names("examples/resident/go/rowq/rowq.go", r"var jobOptions = [^`]*`.*?`", r"(\w+)"), IN_PROTOCOL, {}),
+    "JOB_OPTIONS in rowq.php": (
+        names("examples/resident/php/rowq.php", r"const JOB_OPTIONS = \[.*?\]", r"'(\w+)'"), IN_PROTOCOL, {}),
     "read_push() in module.cpp": (
         names("python/native/module.cpp", r"Push read_push\(.*?\n\}", r'"(\w+)"'), {}, NOT_IN_EXTENSION),
     "the members of PushOptions in _pushes.py": (names(*PYTHON_CLASS, r"^    (\w+): "), {}, NOT_A_KEYWORD),

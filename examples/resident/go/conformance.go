@@ -153,6 +153,34 @@ func main() {
 			note("obeyed")
 			return nil, ctx.Err()
 		},
+		"give_up": func(ctx context.Context, _ *rowq.Job) ([]byte, error) {
+			note("give_up")
+			<-ctx.Done()
+			return nil, nil
+		},
+		"finish": func(ctx context.Context, job *rowq.Job) ([]byte, error) {
+			note("finish")
+			for ctx.Err() == nil && !job.Stopping() {
+				time.Sleep(10 * time.Millisecond)
+			}
+			return nil, nil
+		},
+		"linger": func(context.Context, *rowq.Job) ([]byte, error) {
+			time.Sleep(1500 * time.Millisecond)
+			return nil, nil
+		},
+		"unawaited": func(_ context.Context, job *rowq.Job) ([]byte, error) {
+			_, err := rowq.Step(job, "send", nil, func() ([]func(), error) { return []func(){func() { note("sent") }}, nil })
+			return nil, err
+		},
+		"misspell": func(_ context.Context, job *rowq.Job) (_ []byte, err error) {
+			if string(job.Payload) == "step" {
+				_, err = rowq.Step(job, "charge", rowq.Members{"maxAttempts": 1}, func() (any, error) { return note("charge") })
+			} else {
+				_, err = job.Push("", rowq.Members{"kind": "echo", "payload": "x", "uniqueKey": "7"})
+			}
+			return nil, err
+		},
 		"leave": func(_ context.Context, job *rowq.Job) ([]byte, error) {
 			note("leave")
 			for !job.Stopping() {

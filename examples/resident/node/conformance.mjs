@@ -31,6 +31,22 @@ await work({
         note("obeyed");
         job.signal.throwIfAborted();
     },
+    async give_up(job) {
+        note("give_up");
+        while (!job.signal.aborted) await setTimeout(10);
+    },
+    async finish(job) {
+        note("finish");
+        while (!job.signal.aborted && !job.stopping) await setTimeout(10);
+    },
+    linger: () => setTimeout(1500),
+    unawaited(job) {
+        const work = () => [1, 2, 3].map(async () => (await setTimeout(60_000), note("sent")));
+        return job.payload.toString() === "step" ? job.step("send", work) : work();
+    },
+    misspell: (job) => job.payload.toString() === "step"
+        ? job.step("charge", () => note("charge"), { maxAttempts: 1 })
+        : job.push([{ kind: "echo", payload: "x", uniqueKey: "7" }]),
     async leave(job) {
         note("leave");
         while (!job.stopping) await setTimeout(10);

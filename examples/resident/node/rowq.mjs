@@ -18,6 +18,20 @@ import { inspect, types } from "node:util";
  *     after?: string[], after_job_group?: string, run_anyway?: boolean, job_group?: string,
  *     columns?: Record<string, string>, traceparent?: string, tracestate?: string}} NewJob
  */
+/**
+ * T, unless it has a part that JSON would not bring back. Numbers must also be finite.
+ * @template T
+ * @typedef {T extends Date | ReadonlyMap<any, any> | ReadonlySet<any> | ArrayBufferView | ArrayBuffer | bigint ? never
+ *     : T extends Function ? T : T extends object ? {[Name in keyof T]: Storable<T[Name]>} : T} Storable
+ */
+/** @template T @typedef {(() => T | Promise<T>) & (() => Storable<T> | Promise<Storable<T>>)} Step */
+
+const STEP_OPTIONS = ["key", "max_attempts", "backoff", "max_backoff"];
+const JOB_OPTIONS = [
+    "payload", "kind", "queue", "priority", "delay", "due_at", "expires", "partition_key", "headers", "unique_key",
+    "on_conflict", "unique_window", "keep_result", "after", "after_job_group", "run_anyway", "job_group", "columns",
+    "traceparent", "tracestate",
+];
 
 /** Throw it from a handler or a step to choose what happens next. Any other error is retried with backoff. */
 export class Outcome extends Error {
@@ -26,7 +40,8 @@ export class Outcome extends Error {
      * @param {{delay?: Duration, message?: string}} [options] The first two outcomes need a delay.
      *     In a step, the last two make the step fail for good.
      */
-    constructor(outcome, { delay, message = outcome } = {}) {
+    constructor(outcome, options = {}) {
+        const { delay, message = outcome } = checked(options, ["delay", "message"], "an Outcome");
         super(message);
         const needsDelay = outcome === "retry_after" || outcome === "snooze";
         const isValid = typeof delay === "number" ? Math.abs(delay) < 3e12 : /^-?\d+(\.\d+)?(ms|[smhd])$/.test(delay ?? "");
@@ -58,11 +73,13 @@ export class RowqError extends Error {
 /** One attempt at a job. Await each step or wait before you begin the next. */
 export class Job {
     #worker;
+    #signal;
     #isInCall = false;
 
     /** @param {Worker} worker @param {any} message @param {AbortSignal} signal */
     constructor(worker, message, signal) {
         this.#worker = worker;
+        this.#signal = signal;
         /** @type {string} */ this.id = message.id;
         /** @type {string} */ this.kind = message.kind;
         /** @type {string} */ this.queue = message.queue;
@@ -70,8 +87,12 @@ export class Job {
         /** @type {string | undefined} */ this.partitionKey = message.partition_key;
         /** @type {string} A JSON object. */ this.headers = message.headers;
         /** @type {Buffer} */ this.payload = readBytes(message, "payload") ?? Buffer.alloc(0);
-        /** Aborts when the job has to stop, or has ended. Throw then, because returning completes the job. */
-        this.signal = signal;
+    }
+
+    /** Aborts when the job has to stop, or has ended. A handler that has read it, and returns after that, has given up. */
+    get signal() {
+        this.#worker.noteSignalRead(this);
+        return this.#signal;
     }
 
     /** True once a shutdown has begun. The job may go on: `signal` aborts only after the grace period. */
@@ -100,22 +121,25 @@ export class Job {
     }
 
     /**
-     * Runs `work` and stores its value as JSON, or returns the value of an earlier run.
-     * @template T @param {string} name @param {() => T | Promise<T>} work @param {StepOptions} [options]
+     * Runs `work` and stores its value as JSON, or returns the value of an earlier run. The job is dead if the value
+     * has a Date, a Map, a Set, bytes or a number that is not finite.
+     * @template T @param {string} name @param {Step<T>} work @param {StepOptions} [options]
      * @returns {Promise<T>}
      */
     async step(name, work, options = {}) {
-        const [result] = await this.#inSequence(() => this.#attempt({ ...options, name }, [work]));
+        const call = { ...checked(options, STEP_OPTIONS, "step()"), name };
+        const [result] = await this.#inSequence(() => this.#attempt(call, [work]));
         if (result instanceof StepFailed) throw result;
         return result;
     }
 
     /**
      * Runs steps at once, and returns the value or the failure of each under its name.
-     * @template T @param {string} name @param {Record<string, () => T | Promise<T>>} steps
+     * @template T @param {string} name @param {Record<string, Step<T>>} steps
      * @param {StepOptions & {concurrency?: number}} [options] @returns {Promise<Record<string, T | StepFailed>>}
      */
     async parallel(name, steps, options = {}) {
+        checked(options, [...STEP_OPTIONS, "concurrency"], "parallel()");
         const names = Object.keys(steps);
         const call = { concurrency: 8, ...options, name, parallel: names };
         const results = await this.#inSequence(() => this.#attempt(call, Object.values(steps)));
@@ -159,6 +183,7 @@ export class Job {
      * @returns {Promise<{winner: "event" | "signal" | "job", name: string, value?: Buffer} | undefined>}
      */
     async waitForAny(name, targets) {
+        checked(targets, ["events", "signals", "jobs", "timeout"], "waitForAny()");
         const reply = await this.#wait("wait_for_any", { ...targets, name });
         return reply.timed_out ? undefined : { winner: reply.winner, name: reply.name, value: readBytes(reply, "value") };
     }
@@ -175,9 +200,13 @@ export class Job {
 
     /**
      * Pushes jobs, and returns their ids. With the name of a `step`, that happens exactly once.
-     * @param {NewJob[]} jobs @param {{step?: string, key?: Key}} [options] @returns {Promise<string[]>}
+     * @param {NewJob[]} jobs @param {StepOptions & {step?: string}} [options] @returns {Promise<string[]>}
      */
     async push(jobs, options = {}) {
+        checked(options, ["step", ...STEP_OPTIONS], "push()");
+        const [unused] = Object.entries(options).find(([name, value]) => name !== "step" && value != null) ?? [];
+        if (unused && !options.step) throw new TypeError(`push() takes "${unused}" only together with "step"`);
+        for (const job of jobs) checked(job, JOB_OPTIONS, "a new job");
         const encoded = jobs.map(({ payload, ...rest }) => ({ ...rest, ...writeBytes("payload", payload) }));
         const call = { ...options, jobs: encoded };
         const reply = await (options.step ? this.#wait("push", call) : this.call("push", call));
@@ -227,7 +256,7 @@ export class Job {
             const attempts = reply.attempt.map(async (/** @type {number} */ index) => {
                 const [type, members] = await reportOf(steps[index]);
                 const next = await this.call(type, { ...members, index });
-                if (type === "halt") throw new RowqError("job_failure", "the value of a step is not JSON");
+                if (type === "halt") throw new RowqError("job_failure", members.error);
                 await follow(next);
             });
             for (const one of await Promise.allSettled(attempts)) if (one.status === "rejected") throw one.reason;
@@ -251,7 +280,8 @@ export class Job {
  * @param {Record<string, Handler>} handlers By kind. The kind "" stands for the jobs that have none.
  * @param {{onExit?: () => any}} [options] `onExit` may close pools and flush logs.
  */
-export async function work(handlers, { onExit } = {}) {
+export async function work(handlers, options = {}) {
+    const { onExit } = checked(options, ["onExit"], "work()");
     const path = process.env.ROWQ_WORKER_SOCKET;
     if (!path || !process.env.ROWQ_WORKERS) throw new Error("run this program with: rowq work --exec 'node FILE' --resident");
     const workers = Array.from({ length: Number(process.env.ROWQ_WORKERS) }, () => new Worker(path, handlers));
@@ -270,6 +300,7 @@ class Worker {
     /** @type {Set<Promise<any>>} */ #open = new Set();
     /** @type {Job | undefined} */ #job;
     #stop = new AbortController();
+    #wasSignalRead = false;
     stopping = false;
 
     /** @param {string} path @param {Record<string, Handler>} handlers */
@@ -280,6 +311,11 @@ class Worker {
         this.#socket.on("error", (error) => console.error(`rowq: ${error.message}`));
         this.closed = new Promise((resolve) => this.#socket.on("close", resolve));
         this.#send({ type: "hello", version: 1, kinds: Object.keys(handlers) });
+    }
+
+    /** @param {Job} job */
+    noteSignalRead(job) {
+        if (job === this.#job) this.#wasSignalRead = true;
     }
 
     /** Drops the message if the job has ended, because it would apply to the next one.
@@ -329,10 +365,13 @@ class Worker {
     /** @param {any} message */
     async #run(message) {
         this.#stop = new AbortController();
+        this.#wasSignalRead = false;
         const job = (this.#job = new Job(this, message, this.#stop.signal));
         let report;
         try {
-            const value = unlessFalseSuccess(await this.#handlers[message.handler](job));
+            const value = await this.#handlers[message.handler](job);
+            await refuseFalseSuccess(value);
+            if (this.#wasSignalRead) this.#stop.signal.throwIfAborted();
             report = { outcome: "ack", ...(message.keeps_result ? describeResult(value) : {}) };
         } catch (error) {
             const [outcome, delay, text, details] = describeError(error);
@@ -348,28 +387,97 @@ class Worker {
 }
 
 /** Returning means success, but some values show that the work has not been done. @param {any} value */
-function unlessFalseSuccess(value) {
+async function refuseFalseSuccess(value) {
     const refusal = (/** @type {string} */ what) => new Outcome("dead_letter", { message: `a handler or a step has returned ${what}` });
-    if (types.isGeneratorObject(value)) throw refusal("a generator, which has not run: do not yield");
+    const members = membersOf(value);
+    const areDone = await Promise.all(members.filter((one) => typeof one?.then === "function").map(isFulfilled));
+    if (areDone.includes(false)) throw refusal("promises that nobody has awaited: return await Promise.all(..)");
+    if (isLazy(value) || members.some(isLazy)) throw refusal("a generator, which has not run: do not yield");
     if (value instanceof Error) throw refusal(`the error "${value.message}": throw it instead`);
-    return value;
 }
 
-/** @param {() => any} step @returns {Promise<[string, object]>} */
+/** @param {any} value @returns {any[]} Those of a collection, and none for anything else. */
+function membersOf(value) {
+    if (Array.isArray(value)) return value;
+    if (types.isMap(value) || types.isSet(value)) return [...value.values()];
+    const isPlain = value && [Object.prototype, null].includes(Object.getPrototypeOf(value));
+    return isPlain ? Object.values(value) : [];
+}
+
+/** @param {any} value */
+function isLazy(value) {
+    return value?.[Symbol.toStringTag] === "Iterator Helper" || types.isGeneratorObject(value);
+}
+
+/** Any other object with then(), such as a query builder, would only start its work if it were asked.
+ * @param {any} promise @returns {Promise<boolean>} */
+async function isFulfilled(promise) {
+    if (!types.isPromise(promise)) return false;
+    const pending = Symbol();
+    return Promise.race([promise, pending]).then((first) => first !== pending, () => false);
+}
+
+/** rowq ignores an unknown member of a message, so a misspelt option would have no effect.
+ * @template {object} T @param {T} options @param {string[]} known @param {string} owner */
+function checked(options, known, owner) {
+    const plain = (/** @type {string} */ name) => name.replace(/[_-]/g, "").toLowerCase();
+    for (const name of Object.keys(options ?? {})) {
+        if (known.includes(name)) continue;
+        const meant = known.find((one) => plain(one) === plain(name));
+        throw new TypeError(`${owner} has no option "${name}": ${meant ? `write "${meant}"` : `it has ${known.join(", ")}`}`);
+    }
+    return options;
+}
+
+/** Says what JSON would turn into something else, and how to convert it. @param {any} value */
+function lossOf(value) {
+    if (types.isMap(value)) return "a Map: use Object.fromEntries(map)";
+    if (types.isSet(value)) return "a Set: use [...set]";
+    if (typeof value === "number" && !Number.isFinite(value)) return "a number that is not finite: use String(number), or null";
+    return undefined;
+}
+
+/** A step's value goes back to the handler, which also expects these types to last. @param {any} value */
+function lossInStepOf(value) {
+    if (types.isDate(value)) return "a Date: use date.toISOString(), and new Date(text) after the step";
+    if (types.isPromise(value)) return "a promise: use its value";
+    if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value)) return 'binary: use buffer.toString("base64")';
+    return lossOf(value);
+}
+
+/** Like JSON.stringify(), but throws for a loss. @param {any} value @param {typeof lossOf} findLoss */
+function exactJson(value, findLoss) {
+    return JSON.stringify(value, function (name, converted) {
+        const loss = findLoss(this[name]) ?? findLoss(converted);
+        if (loss) throw new TypeError(`${name ? `its member "${name}"` : "it"} is ${loss}`);
+        return converted;
+    });
+}
+
+/** @param {() => any} step @returns {Promise<[string, any]>} */
 async function reportOf(step) {
     let value;
     try {
-        value = unlessFalseSuccess(await step());
+        value = await step();
+        await refuseFalseSuccess(value);
     } catch (error) {
         const [outcome, delay, message, trace] = describeError(error);
-        const known = error instanceof StepFailed ? { code: error.code, details: JSON.stringify(error.details) } : {};
-        return ["step_failed", { outcome, delay, message, trace, ...known }];
+        const failure = { outcome, delay, message, trace };
+        if (!(error instanceof StepFailed)) return ["step_failed", failure];
+        return reportWith("step_failed", "details", error.details, { ...failure, code: error.code });
     }
+    return reportWith("step_done", "value", value, { value: "" });
+}
+
+/** Adds the JSON of `value` to a step's report, unless it is undefined.
+ * @param {string} type @param {string} name @param {any} value @param {object} members @returns {[string, any]} */
+function reportWith(type, name, value, members) {
     try {
-        return ["step_done", { value: JSON.stringify(value) ?? "" }];
+        const json = exactJson(value, lossInStepOf);
+        return [type, json === undefined ? members : { ...members, [name]: json }];
     } catch (error) {
-        // The work is done, so the handler must not see a failure, and compensate for it.
-        return ["halt", { error: `the value of a step is not JSON: ${error}`, dead: true }];
+        // The work is done, so it must not be retried, and the handler must not compensate for it.
+        return ["halt", { error: `the ${name} of a step is not JSON: ${describeError(error)[2]}`, dead: true }];
     }
 }
 
@@ -383,7 +491,7 @@ function describeError(error) {
 /** The work is done, so a result that cannot be stored is no reason for a retry. @param {any} value */
 function describeResult(value) {
     try {
-        const bytes = typeof value === "string" || value instanceof Uint8Array ? value : JSON.stringify(value);
+        const bytes = typeof value === "string" || value instanceof Uint8Array ? value : exactJson(value, lossOf);
         if (bytes === undefined) return {};
         return bytes.length > 2 ** 20 ? { result_error: "the result exceeds 1 MiB" } : writeBytes("result", bytes);
     } catch (error) {

@@ -40,6 +40,28 @@ Rowq\work([
             note('obeyed');
         }
     },
+    'give_up' => function (Job $job) {
+        try {
+            for (note('give_up');; usleep(10_000)) {
+                $job->throwIfStopRequested();
+            }
+        } catch (Rowq\RowqError) {
+            return;
+        }
+    },
+    'finish' => function (Job $job) {
+        for (note('finish'); !$job->stopping(); usleep(10_000)) {
+            $job->throwIfStopRequested();
+        }
+    },
+    'linger' => fn () => usleep(1_500_000),
+    'unawaited' => function (Job $job) {
+        $work = fn () => array_map(fn () => yield note('sent'), [1, 2, 3]);
+        return $job->payload === 'step' ? $job->step('send', $work) : $work();
+    },
+    'misspell' => fn (Job $job) => $job->payload === 'step'
+        ? $job->step('charge', fn () => note('charge'), ['maxAttempts' => 1])
+        : $job->push([['kind' => 'echo', 'payload' => 'x', 'uniqueKey' => '7']]),
     'leave' => function (Job $job) {
         for (note('leave'); !$job->stopping(); usleep(10_000)) {
         }

@@ -9,6 +9,13 @@ declare(strict_types=1);
 
 namespace Rowq;
 
+const STEP_OPTIONS = ['key', 'max_attempts', 'backoff', 'max_backoff', 'concurrency'];
+const JOB_OPTIONS = [
+    'payload', 'kind', 'queue', 'priority', 'delay', 'due_at', 'expires', 'partition_key', 'headers', 'unique_key',
+    'on_conflict', 'unique_window', 'keep_result', 'after', 'after_job_group', 'run_anyway', 'job_group', 'columns',
+    'traceparent', 'tracestate',
+];
+
 /** Throw it from a handler or a step to choose what happens next. Any other exception is retried with backoff. */
 final class Outcome extends \Exception
 {
@@ -59,11 +66,14 @@ final class Job
         $this->payload = readBytes($message, 'payload') ?? '';
     }
 
-    /** Throws if the job has to stop. Call it now and then in a long job, or else its process is killed. */
+    /**
+     * Throws if the job has to stop. Call it now and then in a long job, or else its process is killed.
+     * Once it has thrown, the handler has given up, even if it catches that and returns.
+     */
     public function throwIfStopRequested(): void
     {
         if ($cause = $this->worker->stopCause()) {
-            throw new RowqError('interrupted', "the job has to stop: $cause");
+            throw $this->worker->interruption = new RowqError('interrupted', "the job has to stop: $cause");
         }
     }
 
@@ -96,7 +106,7 @@ final class Job
     /** Runs $work and stores its value as JSON, or returns the value of an earlier run. */
     public function step(string $name, callable $work, array $options = []): mixed
     {
-        [$result] = $this->attempt(['name' => $name] + $options, [$work]);
+        [$result] = $this->attempt(['name' => $name] + checked($options, STEP_OPTIONS, 'a step'), [$work]);
         return $result instanceof StepFailed ? throw $result : $result;
     }
 
@@ -107,7 +117,7 @@ final class Job
     public function parallel(string $name, array $steps, array $options = []): array
     {
         $call = ['name' => $name, 'parallel' => array_map('strval', array_keys($steps)), 'concurrency' => 1];
-        return $this->attempt($call + $options, array_values($steps));
+        return $this->attempt($call + checked($options, STEP_OPTIONS, 'a step'), array_values($steps));
     }
 
     /** Declares a step or a wait that a deploy has added. Returns false if the job has gone past this place without it. */
@@ -154,7 +164,8 @@ final class Job
     /** Pushes jobs, each a "payload" with options, and returns their ids. With a $step, that happens exactly once. */
     public function push(array $jobs, ?string $step = null, ?string $key = null): array
     {
-        $encode = fn (array $job) => ['payload' => null, 'payload_base64' => base64_encode($job['payload'])] + $job;
+        $encode = fn (array $job) => ['payload' => null, 'payload_base64' => base64_encode($job['payload'])]
+            + checked($job, JOB_OPTIONS, 'a new job');
         $reply = $this->call('push', ['jobs' => array_map($encode, array_values($jobs)), 'step' => $step, 'key' => $key]);
         return $reply['ids'] ?? throw readFailure($reply['failure']);
     }
@@ -186,8 +197,9 @@ final class Job
                 continue;
             }
             // The work is done, so the handler must not see a StepFailed, and compensate for it.
-            if (($encoded = json_encode($value, JSON_PRESERVE_ZERO_FRACTION)) === false) {
-                $error = 'the value of a step is not JSON: ' . json_last_error_msg();
+            if (($encoded = json_encode($value, JSON_PRESERVE_ZERO_FRACTION)) === false || hasDate($value)) {
+                $why = $encoded === false ? json_last_error_msg() : 'it has a date: use $date->format(DATE_ATOM)';
+                $error = "the value of a step is not JSON: $why";
                 $this->call('halt', ['error' => $error, 'dead' => true]);
                 throw new RowqError('job_failure', $error);
             }
@@ -224,6 +236,7 @@ final class Worker
 {
     /** @var resource */
     private $socket;
+    public ?RowqError $interruption = null; // has been thrown in the running job
     private ?Job $job = null;
     private ?string $stopCause = null;
     private bool $stopping = false;
@@ -277,9 +290,12 @@ final class Worker
 
     private function run(array $message): array
     {
-        [$this->job, $this->stopCause] = [new Job($this, $message), null];
+        [$this->job, $this->stopCause, $this->interruption] = [new Job($this, $message), null, null];
         try {
             $value = unlessFalseSuccess($this->handlers[$message['handler']]($this->job));
+            if ($this->interruption) {
+                throw $this->interruption;
+            }
             if ($value === null || !$message['keeps_result']) {
                 return ['outcome' => 'ack'];
             }
@@ -320,8 +336,44 @@ function unlessFalseSuccess(mixed $value): mixed
     return match (true) {
         $value instanceof \Generator => throw $refusal('a generator, which has not run: do not yield'),
         $value instanceof \Throwable => throw $refusal("the exception \"{$value->getMessage()}\": throw it instead"),
+        array_filter(is_array($value) ? $value : [$value], isUnfinishedWork(...)) !== []
+            => throw $refusal('generators, fibers or promises that nobody has awaited: finish them first'),
         default => $value,
     };
+}
+
+function isUnfinishedWork(mixed $value): bool
+{
+    return match (true) {
+        $value instanceof \Generator => true,
+        $value instanceof \Fiber => !$value->isTerminated(),
+        is_object($value) && method_exists($value, 'then')
+            => !method_exists($value, 'getState') || $value->getState() !== 'fulfilled',
+        default => false,
+    };
+}
+
+/** A step would get a date back as an array or a string. Call it only for a value that json_encode() accepts. */
+function hasDate(mixed $value): bool
+{
+    return match (true) {
+        $value instanceof \DateTimeInterface => true,
+        $value instanceof \JsonSerializable => is_array($parts = $value->jsonSerialize()) && hasDate($parts),
+        is_object($value) => hasDate(get_object_vars($value)),
+        default => is_array($value) && array_filter($value, hasDate(...)) !== [],
+    };
+}
+
+/** rowq ignores an unknown member of a message, so a misspelt option would have no effect. */
+function checked(array $options, array $known, string $owner): array
+{
+    $plain = fn (int|string $name) => strtolower(str_replace(['_', '-'], '', (string) $name));
+    foreach (array_diff(array_keys($options), $known) as $name) {
+        $meant = array_search($plain($name), array_map($plain, $known), true);
+        $advice = $meant === false ? 'it has ' . implode(', ', $known) : "write \"$known[$meant]\"";
+        throw new \InvalidArgumentException("$owner has no option \"$name\": $advice");
+    }
+    return $options;
 }
 
 function outcomeOf(\Throwable $error): array

@@ -12,6 +12,7 @@ import (
 	"os"
 	"runtime/debug"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,8 +21,33 @@ import (
 // Members are those of a message, such as the options of a step or of a new job.
 type Members map[string]any
 
+var stepOptions = strings.Fields("key max_attempts backoff max_backoff concurrency")
+var jobOptions = strings.Fields(`payload payload_base64 kind queue priority delay due_at expires partition_key headers
+	unique_key on_conflict unique_window keep_result after after_job_group run_anyway job_group columns traceparent tracestate`)
+
+// rowq ignores an unknown member of a message, so a misspelt option would have no effect.
+func (m Members) check(known []string, owner string) error {
+	plain := strings.NewReplacer("_", "", "-", "").Replace
+	for name := range m {
+		meant := ""
+		for _, one := range known {
+			if strings.EqualFold(plain(one), plain(name)) {
+				meant = one
+			}
+		}
+		if meant == "" {
+			return &Error{"invalid_config", fmt.Sprintf("%s has no option %q: it has %s", owner, name, strings.Join(known, ", "))}
+		}
+		if meant != name {
+			return &Error{"invalid_config", fmt.Sprintf("%s has no option %q: write %q", owner, name, meant)}
+		}
+	}
+	return nil
+}
+
 // Handler runs a job, and returns its result or nil. An error is retried with backoff, unless it is an *Outcome
-// or a *StepFailed. The context ends when the job has to stop. Return an error then, because nil completes the job.
+// or a *StepFailed. The context ends when the job has to stop. A handler that has watched it, and returns after that,
+// has given up, even if it returns no error.
 type Handler func(ctx context.Context, job *Job) ([]byte, error)
 
 // Outcome is an error with which a handler or a step chooses what happens next.
@@ -110,7 +136,7 @@ func (j *Job) Call(call string, members Members, reply any) error {
 
 // Step runs `work` and stores its value as JSON, or returns the value of an earlier run. `options` may be nil.
 func Step[T any](j *Job, name string, options Members, work func() (T, error)) (value T, err error) {
-	results, err := j.attempt(with(options, Members{"name": name}), func(int) (any, error) { return work() })
+	results, err := j.attempt(options, Members{"name": name}, func(int) (any, error) { return work() })
 	if err != nil {
 		return value, err
 	}
@@ -129,7 +155,7 @@ func Step[T any](j *Job, name string, options Members, work func() (T, error)) (
 
 // Parallel runs the steps with these names one by one. Each is stored as JSON, and is retried by itself.
 func (j *Job) Parallel(name string, steps []string, options Members, work func(index int) (any, error)) ([]Result, error) {
-	return j.attempt(with(options, Members{"name": name, "parallel": append([]string{}, steps...), "concurrency": 1}), work)
+	return j.attempt(options, Members{"name": name, "parallel": append([]string{}, steps...), "concurrency": 1}, work)
 }
 
 // Added declares a step or a wait that a deploy has added. It returns false if the job has gone past this place
@@ -181,6 +207,11 @@ func (j *Job) Parents() ([]Result, error) {
 // Push pushes jobs, and returns their ids. Unless `step` is empty, it names a step that does so exactly once.
 // Pass a payload as the string "payload", or as the []byte "payload_base64".
 func (j *Job) Push(step string, jobs ...Members) ([]string, error) {
+	for _, job := range jobs {
+		if err := job.check(jobOptions, "a new job"); err != nil {
+			return nil, err
+		}
+	}
 	call := Members{"jobs": append([]Members{}, jobs...)}
 	if step != "" {
 		call["step"] = step
@@ -236,6 +267,31 @@ type message struct {
 	raw                                   json.RawMessage
 }
 
+// A watchedContext notes whether its handler can have learnt of its end.
+type watchedContext struct {
+	context.Context
+	wasRead atomic.Bool
+}
+
+func (c *watchedContext) Done() <-chan struct{} {
+	c.wasRead.Store(true)
+	return c.Context.Done()
+}
+
+func (c *watchedContext) Err() error {
+	c.wasRead.Store(true)
+	return c.Context.Err()
+}
+
+// context.Cause() reaches the inner context as a value.
+func (c *watchedContext) Value(key any) any {
+	value := c.Context.Value(key)
+	if value == any(c.Context) {
+		c.wasRead.Store(true)
+	}
+	return value
+}
+
 // A worker is one connection, and runs one job at a time.
 type worker struct {
 	connection net.Conn
@@ -288,7 +344,11 @@ func (w *worker) serve() {
 func (w *worker) run(ctx context.Context, received message) {
 	job := &Job{worker: w, Payload: either(received.Payload, received.Binary)}
 	_ = json.Unmarshal(received.raw, job) // it has been decoded once
-	result, err := recovering(func() ([]byte, error) { return w.handlers[received.Handler](ctx, job) })
+	watched := &watchedContext{Context: ctx}
+	result, err := recovering(func() ([]byte, error) { return w.handlers[received.Handler](watched, job) })
+	if err == nil && watched.wasRead.Load() {
+		err = ctx.Err()
+	}
 	report := Members{"outcome": "ack"}
 	if err != nil {
 		report = with(outcomeOf(err), Members{"error": err.Error()})
@@ -328,7 +388,11 @@ func (j *Job) wait(call, name string, timeout time.Duration) ([]byte, error) {
 }
 
 // Each reply names the step to attempt next, and the last has the results.
-func (j *Job) attempt(members Members, work func(index int) (any, error)) ([]Result, error) {
+func (j *Job) attempt(options, members Members, work func(index int) (any, error)) ([]Result, error) {
+	if err := options.check(stepOptions, "a step"); err != nil {
+		return nil, err
+	}
+	members = with(options, members)
 	for call := "step"; ; {
 		var reply struct {
 			Attempt []int

@@ -170,8 +170,10 @@ TEST_P(ColumnRoles, only_pending_jobs_that_pass_the_filter_run_and_all_rows_are_
         of("state", "text", "enum('pending', 'processing', 'done', 'failed', 'held')"));
     session().run(
         "INSERT INTO tasks (payload, status) VALUES ('a', 'done'), ('b', 'failed'), ('c', 'held'), ('d', 'processing'), ('e', 'pending'), ('f', 'pending')");
-    const auto described =
-        tasks().status("status", statuses).locked_by("worker_id").where("payload <> 'e' -- no");
+    const auto described = tasks()
+                               .status("status", {.pending = "pending", .done = "done"})
+                               .locked_by("worker_id")
+                               .where("payload <> 'e' -- no");
     Broker publishing = broker();
     Publisher<std::string>(publishing, described).push("g");
     EXPECT_EQ(drain(described), (Texts{"f", "g"}));

@@ -5,7 +5,7 @@ from datetime import timedelta
 import rowq
 from rowq.testing import TestQueue
 
-app = rowq.App("sqlite:app.db")
+app = rowq.App()
 requests: list[str] = []
 
 

@@ -5,7 +5,7 @@ import asyncio
 import rowq
 from rowq.testing import TestQueue
 
-app = rowq.App("sqlite:app.db")
+app = rowq.App()
 refunded: set[str] = set()
 CARRIER_TIMEOUT = 0.05
 

@@ -6,7 +6,7 @@ from uuid import UUID, uuid4
 import rowq
 from rowq.testing import TestQueue
 
-app = rowq.App("sqlite:app.db")
+app = rowq.App()
 seen: list[tuple[datetime, UUID]] = []
 
 

@@ -128,9 +128,11 @@ void Feature::extend(consume::SubscriptionConfig& config, const sql::Catalog& ca
 
 consume::Attach Feature::attach_to(const consume::SubscriptionConfig& config, DeathHooks hooks) {
     auto& table = table_for(config.table);
+    const auto& custom = config.options->custom;
     const auto context = std::make_shared<const RunContext>(RunContext{
         table.store, table.resolver, config.options->dead_letter, std::move(hooks),
         bool(config.handler.call_batch),
+        config.table.keeps_done_jobs() || !custom.ack.empty() || !custom.drop.empty(),
         [connections = connections_] { return connections->reserve(); },
         std::make_shared<TestReplays>(replays_)});
     add_kinds_without_hook(config, table.kinds_without_hook);

@@ -339,17 +339,19 @@ std::string Recorder::failed_parents(std::string now_failed) {
     return parents_.emplace(std::move(first)).value.value_or("");
 }
 
+void Recorder::end_journal(Effects& effects) {
+    if (!is_loaded_) return;
+    auto end = store_.promise_of(key_, {.version = store_.next_serial()});
+    end.name = end_of_steps;
+    effects.push_back(Store::insert(store_.statements().add_promises, end));
+}
+
 // A job can be released or cancelled at a shutdown, while a call still holds the mutex. So only a death takes it.
 void Recorder::add_effects(
     lifecycle::Event event, const std::string& dead_letter_queue, Effects& effects) {
     using enum lifecycle::Event;
     if (!is_loaded_) return;
     const bool is_done = event == ack || event == drop;
-    if (is_done && store_.described().keeps_done_jobs()) {
-        auto end = store_.promise_of(key_, {.version = store_.next_serial()});
-        end.name = end_of_steps;
-        effects.push_back(Store::insert(store_.statements().add_promises, end));
-    }
     if (!is_done && has_journal_ && mark_) effects.push_back(*mark_);
     if (first_due_ && event == retry_later && first_due_->stored_as == 0)
         effects.push_back(store_.store_record(key_, *first_due_).front());

@@ -71,6 +71,8 @@ public:
     // Returns the failed parents as the job first saw them, given those that have failed now.
     [[nodiscard]] std::string failed_parents(std::string now_failed);
 
+    // For a done job whose row stays. If the row becomes due again, its steps start afresh.
+    void end_journal(Effects& effects);
     // `dead_letter_queue` is where a job that dies moves, or empty.
     void add_effects(
         lifecycle::Event event, const std::string& dead_letter_queue, Effects& effects);

@@ -115,6 +115,7 @@ void Run::add_effects(const consume::Decision& decision, Effects& effects) noexc
 
     if (event == wait) add_waits(effects);
     const bool moves_to_queue = store.described().moves_dead_letters_to_queue();
+    if ((event == ack || event == drop) && context->keeps_done_jobs) recorder.end_journal(effects);
     recorder.add_effects(event, moves_to_queue ? context->dead_letter : "", effects);
 }
 

@@ -38,6 +38,7 @@ struct RunContext {
     std::string dead_letter;
     DeathHooks death_hooks;
     bool has_batches;
+    bool keeps_done_jobs; // the table does, or a custom ack may
     // Makes room in the pool for a step's transaction, for as long as the result exists.
     std::function<std::shared_ptr<void>()> reserve_connection;
     std::shared_ptr<TestReplays> replays;

@@ -276,7 +276,7 @@ ROWQ_CASES(ControlTablePrivileges, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(ControlTablePrivileges, are_optional) {
+TEST_P(ControlTablePrivileges, are_needed_to_work_but_not_to_push) {
     const bool postgres = GetParam().server == Server::postgres;
     const auto name = session().one(postgres ? "SELECT current_database()" : "SELECT DATABASE()");
     const auto user = "u" + name.substr(name.size() - std::min<std::size_t>(name.size(), 30));
@@ -288,7 +288,7 @@ TEST_P(ControlTablePrivileges, are_optional) {
         postgres ? "PGOPTIONS=-crole=" + user + " "
                  : "ROWQ_DB='mysql://" + user + ":p" + url().substr(url().find('@')) + "' ";
     check(as_user + "rowq push x");
-    check(as_user + drain, 0, postgres ? "GRANT SELECT" : "1 done");
+    check(as_user + drain, 1, "GRANT SELECT");
     check(as_user + "rowq migrate", 1, "rowq migrate --print");
     check(as_user + "rowq init --table mine", 0, "cannot register");
     check(as_user + "rowq init --table mine --order queue", 1, "control tables");

@@ -113,7 +113,7 @@ TEST_P(TableColumns, rows_without_a_payload_travel_as_json) {
     describe_as("id = 'id'\npayload = 'note'");
     EXPECT_EQ(
         succeeds("work --drain --row-json --batch 5 --exec cat"),
-        R"({"id":3,"attempt":0,"queue":"","headers":{},"row":{"id":3,"note":"7","price":null,)"
+        R"({"id":3,"attempt":1,"queue":"","headers":{},"row":{"id":3,"note":"7","price":null,)"
         R"("ratio":null,"paid":false,"doc":null,"day":null,"sent":null,"raw":"AP8Q+w=="}})"
         "\n");
 }

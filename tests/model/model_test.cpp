@@ -163,12 +163,14 @@ private:
         }
         const bool fails = random_.percent(job.unique_key.empty() ? 25 : 50);
         auto payload = fmt::format("{} {}", job.number, fails ? random_.pick(scripts) : "");
+        // The checks of unique pushes assume that the jobs of a key have one kind.
+        const bool is_new = job.unique_key.empty() ? job.number % 3 == 0 : job.unique_key == "u0";
         // An explicit delay keeps all due times on one clock.
         PushOptions options{
             .delay = job.delayed ? 40ms : 0ms,
             .priority = job.priority,
             .partition_key = job.key,
-            .kind = job.number % 3 == 0 ? "new" : "old"};
+            .kind = is_new ? "new" : "old"};
         if (scenario_.has_workflows) add_workflow(job, options);
         if (job.awaited != 0) payload += fmt::format(" @{}", job.awaited);
         auto& publisher =

@@ -227,7 +227,7 @@ TEST_P(Claims, report_queue_headers_and_payload) {
     EXPECT_EQ(nlohmann::json::parse(headers)["trace"], "a b");
 }
 
-TEST_P(Claims, without_the_roles_report_no_attempt_and_empty_headers) {
+TEST_P(Claims, without_the_roles_report_the_first_attempt_and_empty_headers) {
     add({.id = 1});
     int attempt = -1;
     std::string headers;
@@ -243,7 +243,7 @@ TEST_P(Claims, without_the_roles_report_no_attempt_and_empty_headers) {
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
     broker.stop();
-    EXPECT_EQ(attempt, 0);
+    EXPECT_EQ(attempt, 1);
     EXPECT_EQ(headers, "{}");
 }
 

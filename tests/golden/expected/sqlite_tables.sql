@@ -33,6 +33,24 @@ CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE
 CREATE UNIQUE INDEX IF NOT EXISTS "rowq_jobs_unique_key" ON "rowq_jobs" ("unique_slot",
     "unique_key", "queue") WHERE "unique_slot" IS NOT NULL;
 
+-- init, lease
+CREATE TRIGGER IF NOT EXISTS "rowq_jobs_due_time_insert" BEFORE INSERT ON "rowq_jobs"
+WHEN (date(substr(NEW.retry_after, 1, 10)) IS NOT substr(NEW.retry_after, 1, 10) OR
+    length(NEW.retry_after) > 10 AND NOT (substr(NEW.retry_after, 11, 6) GLOB '
+    [0-2][0-9]:[0-5][0-9]' AND ltrim(substr(NEW.retry_after, 17), '0123456789:.') IN ('', 'Z',
+    '+00', '+0000', '+00:00')))
+BEGIN SELECT RAISE(ABORT, 'retry_after must be a UTC time in the form YYYY-MM-DD HH:MM:SS.ffffff:
+    convert it with datetime(text), or datetime(seconds, ''unixepoch'')'); END;
+
+-- init, lease
+CREATE TRIGGER IF NOT EXISTS "rowq_jobs_due_time_update" BEFORE UPDATE OF retry_after ON "rowq_jobs"
+WHEN NEW.retry_after IS NOT OLD.retry_after AND (date(substr(NEW.retry_after, 1, 10)) IS NOT
+    substr(NEW.retry_after, 1, 10) OR length(NEW.retry_after) > 10 AND NOT (substr(NEW.retry_after,
+    11, 6) GLOB ' [0-2][0-9]:[0-5][0-9]' AND ltrim(substr(NEW.retry_after, 17), '0123456789:.') IN
+    ('', 'Z', '+00', '+0000', '+00:00')))
+BEGIN SELECT RAISE(ABORT, 'retry_after must be a UTC time in the form YYYY-MM-DD HH:MM:SS.ffffff:
+    convert it with datetime(text), or datetime(seconds, ''unixepoch'')'); END;
+
 -- init, row_lock
 CREATE TABLE IF NOT EXISTS "app"."jobs" (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
@@ -65,6 +83,24 @@ CREATE INDEX IF NOT EXISTS "app"."jobs_dead" ON "jobs" ("queue", "id") WHERE "fa
 -- init, row_lock
 CREATE UNIQUE INDEX IF NOT EXISTS "app"."jobs_unique_key" ON "jobs" ("unique_slot", "unique_key",
     "queue") WHERE "unique_slot" IS NOT NULL;
+
+-- init, row_lock
+CREATE TRIGGER IF NOT EXISTS "app"."jobs_due_time_insert" BEFORE INSERT ON "jobs"
+WHEN (date(substr(NEW.retry_after, 1, 10)) IS NOT substr(NEW.retry_after, 1, 10) OR
+    length(NEW.retry_after) > 10 AND NOT (substr(NEW.retry_after, 11, 6) GLOB '
+    [0-2][0-9]:[0-5][0-9]' AND ltrim(substr(NEW.retry_after, 17), '0123456789:.') IN ('', 'Z',
+    '+00', '+0000', '+00:00')))
+BEGIN SELECT RAISE(ABORT, 'retry_after must be a UTC time in the form YYYY-MM-DD HH:MM:SS.ffffff:
+    convert it with datetime(text), or datetime(seconds, ''unixepoch'')'); END;
+
+-- init, row_lock
+CREATE TRIGGER IF NOT EXISTS "app"."jobs_due_time_update" BEFORE UPDATE OF retry_after ON "jobs"
+WHEN NEW.retry_after IS NOT OLD.retry_after AND (date(substr(NEW.retry_after, 1, 10)) IS NOT
+    substr(NEW.retry_after, 1, 10) OR length(NEW.retry_after) > 10 AND NOT (substr(NEW.retry_after,
+    11, 6) GLOB ' [0-2][0-9]:[0-5][0-9]' AND ltrim(substr(NEW.retry_after, 17), '0123456789:.') IN
+    ('', 'Z', '+00', '+0000', '+00:00')))
+BEGIN SELECT RAISE(ABORT, 'retry_after must be a UTC time in the form YYYY-MM-DD HH:MM:SS.ffffff:
+    convert it with datetime(text), or datetime(seconds, ''unixepoch'')'); END;
 
 -- init, advisory
 CREATE TABLE IF NOT EXISTS "rowq_jobs" (
@@ -99,6 +135,24 @@ CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE
 -- init, advisory
 CREATE UNIQUE INDEX IF NOT EXISTS "rowq_jobs_unique_key" ON "rowq_jobs" ("unique_slot",
     "unique_key", "queue") WHERE "unique_slot" IS NOT NULL;
+
+-- init, advisory
+CREATE TRIGGER IF NOT EXISTS "rowq_jobs_due_time_insert" BEFORE INSERT ON "rowq_jobs"
+WHEN (date(substr(NEW.retry_after, 1, 10)) IS NOT substr(NEW.retry_after, 1, 10) OR
+    length(NEW.retry_after) > 10 AND NOT (substr(NEW.retry_after, 11, 6) GLOB '
+    [0-2][0-9]:[0-5][0-9]' AND ltrim(substr(NEW.retry_after, 17), '0123456789:.') IN ('', 'Z',
+    '+00', '+0000', '+00:00')))
+BEGIN SELECT RAISE(ABORT, 'retry_after must be a UTC time in the form YYYY-MM-DD HH:MM:SS.ffffff:
+    convert it with datetime(text), or datetime(seconds, ''unixepoch'')'); END;
+
+-- init, advisory
+CREATE TRIGGER IF NOT EXISTS "rowq_jobs_due_time_update" BEFORE UPDATE OF retry_after ON "rowq_jobs"
+WHEN NEW.retry_after IS NOT OLD.retry_after AND (date(substr(NEW.retry_after, 1, 10)) IS NOT
+    substr(NEW.retry_after, 1, 10) OR length(NEW.retry_after) > 10 AND NOT (substr(NEW.retry_after,
+    11, 6) GLOB ' [0-2][0-9]:[0-5][0-9]' AND ltrim(substr(NEW.retry_after, 17), '0123456789:.') IN
+    ('', 'Z', '+00', '+0000', '+00:00')))
+BEGIN SELECT RAISE(ABORT, 'retry_after must be a UTC time in the form YYYY-MM-DD HH:MM:SS.ffffff:
+    convert it with datetime(text), or datetime(seconds, ''unixepoch'')'); END;
 
 -- the columns of jobs
 SELECT name, type, "notnull" = 0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*)

@@ -713,6 +713,7 @@ TEST_P(WorkflowSafeguards, a_dependent_inherits_nothing_from_an_earlier_job_with
     expect_error(ErrorCode::invalid_config, "own parent", [&] {
         push("x", {.columns = {{"id", 2}}, .after = {earlier}});
     });
+    session().run("DELETE FROM rowq_promises WHERE owner = 'job:2'"); // as retention does
     push("x", {.columns = {{"id", 2}}, .after = {push("new parent")}});
     EXPECT_EQ(rows("rowq_waits"), 1);
     EXPECT_EQ(client->result(earlier).state, pending);

@@ -267,6 +267,7 @@ TEST_P(WorkflowsOnLeases, a_new_table_inherits_nothing_from_the_one_that_had_its
     };
     work(handler);
     EXPECT_EQ(value_of(push("old")), "old");
+    session().run("DELETE FROM rowq_promises WHERE owner = 'job:1'"); // leaves its steps
     EXPECT_EQ(value_of(push("same id", {.columns = {{"id", 1}}})), "same id");
     workers.reset();
     session().run("DROP TABLE jobs");

@@ -27,7 +27,7 @@ from ._jobs import (
     typed_result,
 )
 from ._pushes import NewJob
-from ._steps import StepResult, Steps, raised_in_step
+from ._steps import StepResult, Steps, StopsSeen, stops_seen_in_step
 from ._tasks import Exceptions, Task, called_directly
 from ._values import (
     MAX_VALUE_BYTES,
@@ -168,10 +168,10 @@ class Delivery:
     def stop_requested(self) -> bool:
         """True after a timeout, a cancellation or a lost claim, and while the worker stops.
 
-        A task that has read it, and returns after a timeout, a cancellation, a lost claim or the
-        grace period, has given up. That counts as raising `Interrupted`.
+        A task or step that has read it, and returns after a timeout, a cancellation, a lost claim or
+        the grace period, has given up. That counts as raising `Interrupted`.
         """
-        self._has_asked = True
+        self._has_asked = stops_seen_in_step.get(StopsSeen()).has_asked = True
         return bool(self._job.interruption)
 
     def raise_if_stop_requested(self) -> None:
@@ -182,7 +182,7 @@ class Delivery:
         if cause := self._job.interruption:
             self._raised_for = cause
             self._job.note_raised()
-            raised_in_step.get([]).append(cause)
+            stops_seen_in_step.get(StopsSeen()).raised_for = cause
             raise interruption_for(cause)
 
     def set_progress(self, fraction: float, message: str = "") -> None:

@@ -50,8 +50,16 @@ from ._values import MAX_VALUE_BYTES, Id, PushOutcome, checked_name, decode, enc
 P = ParamSpec("P")
 R = TypeVar("R")
 
-# The causes for which `raise_if_stop_requested` has raised within the current step.
-raised_in_step = contextvars.ContextVar[list[str]]("rowq.raised_in_step")
+
+@dataclass
+class StopsSeen:
+    """What the function of a step has learnt about a request to stop."""
+
+    has_asked: bool = False  # it has read `stop_requested`
+    raised_for: str = ""  # the cause for which `raise_if_stop_requested` has raised
+
+
+stops_seen_in_step = contextvars.ContextVar[StopsSeen]("rowq.stops_seen_in_step")
 
 _IN_TRANSACTION = (
     'step "{}" is inside an open transaction, whose rollback would undo its writes but not the '
@@ -387,20 +395,20 @@ def _stored_failure(stored: Message) -> StepFailed:
 
 @contextlib.contextmanager
 def _inside_step(job: _protocol.Job, step: _Step, *, can_be_forced: bool) -> Iterator[None]:
-    """Raises an interruption again if the step's function has swallowed it.
+    """Raises an interruption again if the step's function has swallowed it, or has given up.
 
     A step on another thread than the task's gets no exception from rowq, so its value counts.
     """
-    causes: list[str] = []
-    raised = raised_in_step.set(causes)
+    seen = StopsSeen()
+    outer = stops_seen_in_step.set(seen)
     try:
         yield
     except Exception:
         step.has_raised = True
         raise
     finally:
-        raised_in_step.reset(raised)
+        stops_seen_in_step.reset(outer)
     if can_be_forced and job.forced_by:
         raise interruption_for(job.forced_by)
-    if causes:
-        raise interruption_for(causes[0])
+    if seen.raised_for or (seen.has_asked and job.must_stop):
+        raise interruption_for(seen.raised_for or job.interruption)

@@ -161,6 +161,18 @@ def test_a_task_on_a_thread_that_asks_and_returns_after_an_abort_has_given_up(ap
     assert [run.outcome for run in eventually(job.runs)] == [outcome]
 
 
+def test_a_step_that_asks_and_returns_after_a_timeout_runs_again(app):
+    @app.task(timeout=0.3, backoff=(0, 0), keep_result=True)
+    def task():
+        job = rowq.current_job()
+        first = job.attempt == 1
+        return job.step("export", lambda: not first or not eventually(lambda: job.stop_requested))
+
+    job = task.push()
+    with rowq.Worker(app):
+        assert job.result(SOON) is True
+
+
 def test_an_embedded_thread_keeps_its_job_beyond_its_timeout(app, caplog):
     @app.task(timeout=0.01, keep_result=True)
     def task():

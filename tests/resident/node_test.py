@@ -45,6 +45,7 @@ class Node(ResidentTest):
             "({ ratio: 1 / 0 })": "String(number)",
             "NaN": "String(number)",
             "Buffer.from('x')": "base64",
+            "Promise.allSettled([Promise.reject(new Error('x'))])": '"reason" is an Error',
             "{ throw new StepFailed('late', 'too late', { at: new Date() }) }": '"at" is a Date',
         }
         jobs = self.run_handlers(
@@ -100,6 +101,10 @@ class Node(ResidentTest):
             "async () => { const all = [setTimeout(1)]; await Promise.all(all); return all; }"
         )
         self.assertEqual(self.outcomes(job), [("succeeded", 1)])
+
+    def test_a_copy_of_the_job_has_its_signal(self) -> None:
+        [job] = self.run_handlers("(job) => ({ ...job }).signal.aborted")
+        self.assertEqual(self.result(job), b"false")
 
     def test_every_call_refuses_unknown_options(self) -> None:
         advice = {

@@ -153,10 +153,16 @@ func main() {
 			note("obeyed")
 			return nil, ctx.Err()
 		},
-		"give_up": func(ctx context.Context, _ *rowq.Job) ([]byte, error) {
-			note("give_up")
-			<-ctx.Done()
-			return nil, nil
+		"give_up": func(ctx context.Context, job *rowq.Job) ([]byte, error) {
+			work := func() ([]byte, error) {
+				note("give_up")
+				<-ctx.Done()
+				return nil, nil
+			}
+			if string(job.Payload) == "step" {
+				return rowq.Step(job, "work", nil, work)
+			}
+			return work()
 		},
 		"finish": func(ctx context.Context, job *rowq.Job) ([]byte, error) {
 			note("finish")

@@ -31,9 +31,12 @@ await work({
         note("obeyed");
         job.signal.throwIfAborted();
     },
-    async give_up(job) {
-        note("give_up");
-        while (!job.signal.aborted) await setTimeout(10);
+    give_up(job) {
+        const work = async () => {
+            note("give_up");
+            while (!job.signal.aborted) await setTimeout(10);
+        };
+        return job.payload.toString() === "step" ? job.step("work", work) : work();
     },
     async finish(job) {
         note("finish");

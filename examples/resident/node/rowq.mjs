@@ -21,7 +21,7 @@ import { inspect, types } from "node:util";
 /**
  * T, unless it has a part that JSON would not bring back. Numbers must also be finite.
  * @template T
- * @typedef {T extends Date | ReadonlyMap<any, any> | ReadonlySet<any> | ArrayBufferView | ArrayBuffer | bigint ? never
+ * @typedef {T extends Date | RegExp | ReadonlyMap<any, any> | ReadonlySet<any> | ArrayBufferView | ArrayBuffer | bigint ? never
  *     : T extends Function ? T : T extends object ? {[Name in keyof T]: Storable<T[Name]>} : T} Storable
  */
 /** @template T @typedef {(() => T | Promise<T>) & (() => Storable<T> | Promise<Storable<T>>)} Step */
@@ -73,13 +73,11 @@ export class RowqError extends Error {
 /** One attempt at a job. Await each step or wait before you begin the next. */
 export class Job {
     #worker;
-    #signal;
     #isInCall = false;
 
     /** @param {Worker} worker @param {any} message @param {AbortSignal} signal */
     constructor(worker, message, signal) {
         this.#worker = worker;
-        this.#signal = signal;
         /** @type {string} */ this.id = message.id;
         /** @type {string} */ this.kind = message.kind;
         /** @type {string} */ this.queue = message.queue;
@@ -87,12 +85,10 @@ export class Job {
         /** @type {string | undefined} */ this.partitionKey = message.partition_key;
         /** @type {string} A JSON object. */ this.headers = message.headers;
         /** @type {Buffer} */ this.payload = readBytes(message, "payload") ?? Buffer.alloc(0);
-    }
-
-    /** Aborts when the job has to stop, or has ended. A handler that has read it, and returns after that, has given up. */
-    get signal() {
-        this.#worker.noteSignalRead(this);
-        return this.#signal;
+        /** Aborts when the job has to stop, or has ended. Once it has been read, a return after that gives up. */
+        this.signal = signal;
+        // Unlike a getter of the class, this one survives `{ ...job }`.
+        Object.defineProperty(this, "signal", { get: () => (worker.noteSignalRead(this), signal) });
     }
 
     /** True once a shutdown has begun. The job may go on: `signal` aborts only after the grace period. */
@@ -122,7 +118,7 @@ export class Job {
 
     /**
      * Runs `work` and stores its value as JSON, or returns the value of an earlier run. The job is dead if the value
-     * has a Date, a Map, a Set, bytes or a number that is not finite.
+     * has a Date, a Map, a Set, an Error, bytes or a number that is not finite.
      * @template T @param {string} name @param {Step<T>} work @param {StepOptions} [options]
      * @returns {Promise<T>}
      */
@@ -254,7 +250,7 @@ export class Job {
         const follow = async (reply) => {
             results = reply.results ?? results;
             const attempts = reply.attempt.map(async (/** @type {number} */ index) => {
-                const [type, members] = await reportOf(steps[index]);
+                const [type, members] = await reportOf(() => this.#worker.finish(steps[index]));
                 const next = await this.call(type, { ...members, index });
                 if (type === "halt") throw new RowqError("job_failure", members.error);
                 await follow(next);
@@ -318,6 +314,14 @@ class Worker {
         if (job === this.#job) this.#wasSignalRead = true;
     }
 
+    /** Runs a handler or a step, and throws unless its return shows that the work is done. @param {() => any} work */
+    async finish(work) {
+        const value = await work();
+        await refuseFalseSuccess(value);
+        if (this.#wasSignalRead) this.#stop.signal.throwIfAborted();
+        return value;
+    }
+
     /** Drops the message if the job has ended, because it would apply to the next one.
      * @param {Job} job @param {object} message */
     sendFor(job, message) {
@@ -369,9 +373,7 @@ class Worker {
         const job = (this.#job = new Job(this, message, this.#stop.signal));
         let report;
         try {
-            const value = await this.#handlers[message.handler](job);
-            await refuseFalseSuccess(value);
-            if (this.#wasSignalRead) this.#stop.signal.throwIfAborted();
+            const value = await this.finish(() => this.#handlers[message.handler](job));
             report = { outcome: "ack", ...(message.keeps_result ? describeResult(value) : {}) };
         } catch (error) {
             const [outcome, delay, text, details] = describeError(error);
@@ -441,6 +443,7 @@ function lossOf(value) {
 function lossInStepOf(value) {
     if (types.isDate(value)) return "a Date: use date.toISOString(), and new Date(text) after the step";
     if (types.isPromise(value)) return "a promise: use its value";
+    if (types.isNativeError(value) || types.isRegExp(value)) return "an Error or a RegExp: use String(value)";
     if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value)) return 'binary: use buffer.toString("base64")';
     return lossOf(value);
 }
@@ -459,7 +462,6 @@ async function reportOf(step) {
     let value;
     try {
         value = await step();
-        await refuseFalseSuccess(value);
     } catch (error) {
         const [outcome, delay, message, trace] = describeError(error);
         const failure = { outcome, delay, message, trace };

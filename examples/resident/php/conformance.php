@@ -41,13 +41,16 @@ Rowq\work([
         }
     },
     'give_up' => function (Job $job) {
-        try {
-            for (note('give_up');; usleep(10_000)) {
-                $job->throwIfStopRequested();
+        $work = function () use ($job) {
+            try {
+                for (note('give_up');; usleep(10_000)) {
+                    $job->throwIfStopRequested();
+                }
+            } catch (Rowq\RowqError) {
+                return;
             }
-        } catch (Rowq\RowqError) {
-            return;
-        }
+        };
+        return $job->payload === 'step' ? $job->step('work', $work) : $work();
     },
     'finish' => function (Job $job) {
         for (note('finish'); !$job->stopping(); usleep(10_000)) {

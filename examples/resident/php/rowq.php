@@ -164,6 +164,9 @@ final class Job
     /** Pushes jobs, each a "payload" with options, and returns their ids. With a $step, that happens exactly once. */
     public function push(array $jobs, ?string $step = null, ?string $key = null): array
     {
+        if ($key !== null && $step === null) {
+            throw new \InvalidArgumentException('push() takes a $key only together with a $step');
+        }
         $encode = fn (array $job) => ['payload' => null, 'payload_base64' => base64_encode($job['payload'])]
             + checked($job, JOB_OPTIONS, 'a new job');
         $reply = $this->call('push', ['jobs' => array_map($encode, array_values($jobs)), 'step' => $step, 'key' => $key]);
@@ -187,7 +190,7 @@ final class Job
         while (!isset($reply['results'])) {
             [$index] = $reply['attempt'];
             try {
-                $value = unlessFalseSuccess($steps[$index]());
+                $value = $this->worker->finish($steps[$index]);
             } catch (\Throwable $error) {
                 $failure = ['index' => $index, 'message' => $error->getMessage(), 'trace' => (string) $error];
                 if ($error instanceof StepFailed) {
@@ -288,14 +291,18 @@ final class Worker
         }
     }
 
+    /** Runs a handler or a step, and throws unless its return shows that the work is done. */
+    public function finish(callable $work): mixed
+    {
+        $value = unlessFalseSuccess($work());
+        return $this->interruption ? throw $this->interruption : $value;
+    }
+
     private function run(array $message): array
     {
         [$this->job, $this->stopCause, $this->interruption] = [new Job($this, $message), null, null];
         try {
-            $value = unlessFalseSuccess($this->handlers[$message['handler']]($this->job));
-            if ($this->interruption) {
-                throw $this->interruption;
-            }
+            $value = $this->finish(fn () => $this->handlers[$message['handler']]($this->job));
             if ($value === null || !$message['keeps_result']) {
                 return ['outcome' => 'ack'];
             }

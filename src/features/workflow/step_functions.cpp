@@ -26,6 +26,12 @@ private:
     const Run* outer_;
 };
 
+// A step may have cut its work short, like a handler that returns nothing.
+std::string unless_given_up(Run& run, std::string value) {
+    if (run.recorder.job()->has_given_up()) throw Interrupted();
+    return value;
+}
+
 // Commits, unless another worker has stored the step. The step's row is inserted last, so that a frozen worker
 // does not hold up its successor. If the job's row is still unfinished after that, retention cannot have deleted
 // an earlier row of the step, and so the writes commit exactly once.
@@ -69,7 +75,7 @@ void try_with_tx(OpenSteps& steps, std::size_t index, const StepBody& body, bool
         const InStep in_step(run);
         const db::TxScope scope(*database, [&] { return writes->begun(); });
         auto tx = Access::make<Tx>(writes);
-        return body(tx);
+        return unless_given_up(run, body(tx));
     }();
     writes->check_committable();
     is_in_body = false;
@@ -168,7 +174,8 @@ void attempt_step_on(
         connection.begin();
         const InStep in_step(step.run());
         const bool may_commit =
-            run_all(connection, first) && run_all(connection, step.last_statements(body()));
+            run_all(connection, first) &&
+            run_all(connection, step.last_statements(unless_given_up(step.run(), body())));
         may_commit ? connection.commit() : roll_back(connection);
     } catch (...) {
         roll_back(connection);

@@ -46,7 +46,7 @@ func (m Members) check(known []string, owner string) error {
 }
 
 // Handler runs a job, and returns its result or nil. An error is retried with backoff, unless it is an *Outcome
-// or a *StepFailed. The context ends when the job has to stop. A handler that has watched it, and returns after that,
+// or a *StepFailed. The context ends when the job has to stop. Once it has been watched, a handler or step that returns after that
 // has given up, even if it returns no error.
 type Handler func(ctx context.Context, job *Job) ([]byte, error)
 
@@ -99,6 +99,7 @@ type Job struct {
 	Payload         []byte  `json:"-"`
 
 	worker   *worker
+	context  *watchedContext
 	mutex    sync.Mutex // is held during a call
 	hasEnded bool
 }
@@ -342,13 +343,9 @@ func (w *worker) serve() {
 }
 
 func (w *worker) run(ctx context.Context, received message) {
-	job := &Job{worker: w, Payload: either(received.Payload, received.Binary)}
+	job := &Job{worker: w, context: &watchedContext{Context: ctx}, Payload: either(received.Payload, received.Binary)}
 	_ = json.Unmarshal(received.raw, job) // it has been decoded once
-	watched := &watchedContext{Context: ctx}
-	result, err := recovering(func() ([]byte, error) { return w.handlers[received.Handler](watched, job) })
-	if err == nil && watched.wasRead.Load() {
-		err = ctx.Err()
-	}
+	result, err := finish(job, func() ([]byte, error) { return w.handlers[received.Handler](job.context, job) })
 	report := Members{"outcome": "ack"}
 	if err != nil {
 		report = with(outcomeOf(err), Members{"error": err.Error()})
@@ -402,7 +399,7 @@ func (j *Job) attempt(options, members Members, work func(index int) (any, error
 			return reply.Results, err
 		}
 		index := reply.Attempt[0]
-		value, err := recovering(func() (any, error) { return work(index) })
+		value, err := finish(j, func() (any, error) { return work(index) })
 		if err != nil {
 			call, members = "step_failed", with(outcomeOf(err), Members{"index": index, "message": err.Error()})
 			continue
@@ -430,14 +427,18 @@ func outcomeOf(err error) Members {
 	return Members{"outcome": "retry"}
 }
 
+// finish runs a handler or a step, and returns an error unless its work is done.
 // A panic would otherwise fail the other jobs of the process too.
-func recovering[T any](work func() (T, error)) (value T, err error) {
+func finish[T any](j *Job, work func() (T, error)) (value T, err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("panic: %v\n%s", cause, debug.Stack())
 		}
 	}()
-	return work()
+	if value, err = work(); err == nil && j.context.wasRead.Load() {
+		err = j.context.Err()
+	}
+	return value, err
 }
 
 func with(base, more Members) Members {

@@ -130,13 +130,41 @@ TEST_P(DurableSteps, do_not_start_after_a_shutdown) {
         const Workflow flow(delivery);
         flow.step("slow", [&] {
             note("slow");
-            return eventually([&] { return delivery.stop_token().stop_requested(); });
+            return eventually_reported(BrokerEvent::Type::stopping);
         });
         EXPECT_THROW(step(flow, "next"), Interrupted);
     });
     ASSERT_TRUE(reaches("slow"));
     workers.reset();
     EXPECT_EQ(count("attempt = 1"), 1);
+}
+
+TEST_P(DurableSteps, of_a_timed_task_start_afresh_in_each_of_its_runs) {
+    const auto handler = [&](Text, const Delivery& job) { step(Workflow(job), "send"); };
+    const auto later =
+        of("retry_after + interval '1 hour'", "datetime(retry_after, '+1 hour')",
+           "retry_after + INTERVAL 1 HOUR");
+    push("x");
+    session().run("UPDATE jobs SET retry_after = " + instant_from_now(database(), -9'000));
+    workers.emplace(broker())
+        .subscribe(table, "q", handler)
+        .sql({.ack = "UPDATE jobs SET retry_after = " + later + " WHERE id = {id}"})
+        .poll_interval(often);
+    workers->start();
+    EXPECT_TRUE(reaches("send send send")) << trace();
+}
+
+TEST_P(DurableSteps, that_give_up_by_returning_run_again) {
+    const auto handler = [&](Text, const Delivery& delivery) {
+        delivery.set_result(Workflow(delivery).step("export", [&]() -> std::string {
+            if (note("export") > 0) return "whole";
+            EXPECT_TRUE(eventually([&] { return delivery.abort_token().stop_requested(); }));
+            return "half";
+        }));
+    };
+    workers.emplace(broker()).subscribe(table, "q", handler).timeout(300ms).backoff(1ms, 1ms);
+    workers->start();
+    EXPECT_EQ(value_of(push("x")), "whole");
 }
 
 TEST_P(DurableStepsOnLeases, do_not_start_after_a_takeover_that_no_renewal_has_seen) {

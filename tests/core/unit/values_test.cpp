@@ -108,6 +108,9 @@ TEST(Timestamps, reject_malformed_text) {
 TEST(Values, as_timestamp) {
     EXPECT_EQ(as_timestamp(Timestamp{5us}), Timestamp{5us});
     EXPECT_EQ(as_timestamp(text("1970-01-01 00:00:01")), Timestamp{1s});
+    EXPECT_EQ(as_timestamp(text("1970-01-02")), Timestamp{24h});
+    EXPECT_EQ(as_timestamp(text("1970-01-01 00:01")), Timestamp{1min});
+    EXPECT_EQ(as_timestamp(text("1970-01-01 00:01Z")), Timestamp{1min});
     EXPECT_EQ(as_timestamp(Null{}), std::nullopt);
     EXPECT_EQ(as_timestamp(std::int64_t{5}), std::nullopt);
     EXPECT_EQ(as_timestamp(text("now")), std::nullopt);

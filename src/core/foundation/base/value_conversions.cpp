@@ -192,10 +192,16 @@ std::size_t size_of(const Value& value) noexcept {
     return size;
 }
 
+// As in SQLite's own functions, a stored time may lack its seconds, or its whole time of day.
 std::optional<Timestamp> as_timestamp(const Value& value) {
     if (const auto* instant = std::get_if<Timestamp>(&value)) return *instant;
-    if (const auto* text = std::get_if<std::string>(&value)) return parse_timestamp(*text);
-    return std::nullopt;
+    const auto* text = std::get_if<std::string>(&value);
+    if (text == nullptr) return std::nullopt;
+    constexpr std::size_t date = 10, minutes = 16;
+    if (text->size() == date) return parse_timestamp(*text + " 00:00:00");
+    if (text->size() >= minutes && (*text)[minutes] != ':')
+        return parse_timestamp(std::string(*text).insert(minutes, ":00"));
+    return parse_timestamp(*text);
 }
 
 std::optional<std::int64_t> as_integer(const Value& value) {

@@ -57,12 +57,7 @@ std::string read_text(Value& value) {
     if (auto* text = std::get_if<std::string>(&value)) return std::move(*text);
     return required(as_text(value), value, "text");
 }
-// A date without a time is read as midnight UTC.
 Timestamp read_timestamp(const Value& value) {
-    constexpr std::size_t date = 10;
-    const auto* text = std::get_if<std::string>(&value);
-    if (text != nullptr && text->size() == date)
-        return required(parse_timestamp(*text + " 00:00:00"), value, "a timestamp");
     return required(as_timestamp(value), value, "a timestamp");
 }
 

@@ -70,6 +70,11 @@ std::shared_ptr<consume::Job> Recorder::job() {
     return job;
 }
 
+bool Recorder::has_given_up() const {
+    const auto job = job_.lock();
+    return job && job->has_given_up();
+}
+
 Journal& Recorder::journal() {
     if (!journal_) load();
     return journal_.value();

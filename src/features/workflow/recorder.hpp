@@ -30,8 +30,9 @@ public:
     // Call before the handler's first step or wait.
     void watch(const std::shared_ptr<consume::Job>& job);
     [[nodiscard]] std::shared_ptr<consume::Job> job(); // throws Interrupted if it is gone
-    void read_records();                               // unless that has happened
-    [[nodiscard]] bool was_deadline_lifted();          // before this run
+    [[nodiscard]] bool has_given_up() const;  // false if the job is gone, as after its settlement
+    void read_records();                      // unless that has happened
+    [[nodiscard]] bool was_deadline_lifted(); // before this run
     // Returns how many of the job's attempts came before its latest progress, and so no longer count.
     [[nodiscard]] int renewed_attempts(int attempt);
     // Returns when the job's first attempt was due. A retry overwrites that time in the job's row, so

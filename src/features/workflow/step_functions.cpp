@@ -28,7 +28,7 @@ private:
 
 // A step may have cut its work short, like a handler that returns nothing.
 std::string unless_given_up(Run& run, std::string value) {
-    if (run.recorder.job()->has_given_up()) throw Interrupted();
+    if (run.recorder.has_given_up()) throw Interrupted();
     return value;
 }
 

@@ -168,8 +168,8 @@ class Delivery:
     def stop_requested(self) -> bool:
         """True after a timeout, a cancellation or a lost claim, and while the worker stops.
 
-        A task or step that has read it, and returns after a timeout, a cancellation, a lost claim or
-        the grace period, has given up. That counts as raising `Interrupted`.
+        A task or step that has read it, and returns after a timeout, a cancellation, a lost claim
+        or the grace period, has given up. That counts as raising `Interrupted`.
         """
         self._has_asked = stops_seen_in_step.get(StopsSeen()).has_asked = True
         return bool(self._job.interruption)

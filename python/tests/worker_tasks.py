@@ -280,7 +280,9 @@ async def swallow_in_async_step():
 @app.task(kind="charge_in_parallel")
 def charge_in_parallel():
     def charge():
-        wait_until_asked()
+        # A step that has read `stop_requested` would give up.
+        while not rowq.current_job()._job.interruption:
+            time.sleep(0.01)
         note("charged")
 
     rowq.current_job().parallel("charge", {"a": charge, "b": charge})

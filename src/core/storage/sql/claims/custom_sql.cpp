@@ -163,8 +163,13 @@ std::string unlock_in_claim(
 
 Statement restart_attempts(const Dialect& dialect, const TableSpec& table, const Catalog& catalog) {
     const TableSql t{dialect, table, catalog};
-    const Sql is_due_later = conjunction(
-        {t.column(Role::due_at) + " > " + t.time(Role::due_at, Parameter::due_at), is_pending(t)});
+    // The user's filter stays out, because MySQL refuses an UPDATE with a subquery on its own table.
+    Sql is_due_later = conjunction(
+        {t.column(Role::due_at) + " > " + t.time(Role::due_at, Parameter::due_at),
+         t.status_is(Status::pending)});
+    for (const Role end : {Role::processed_at, Role::failed_at}) {
+        if (t.has(end)) is_due_later = conjunction({is_due_later, t.column(end) + " IS NULL"});
+    }
     // IS TRUE keeps this a lookup by id.
     return t.statement(
         "UPDATE " + t.name + " SET " +

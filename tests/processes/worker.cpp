@@ -21,7 +21,8 @@
 //     skew_s=0 jump_s=0            offset of the host clock before and after SIGUSR1
 //     isolation=                   the table's isolation level, as an enumerator name
 //     fifo=                        keep order in one queue (one), in every queue (all), or per
-//                                  partition key (key)
+//                                  partition key (key, or strictly: strict_key)
+//     backoff_ms=                  the delay of every retry
 //     fair=1                       partition keys take turns
 //     mixed=1                      some jobs take 300 ms longer; some are retried, delayed or
 //                                  dead-lettered
@@ -212,7 +213,7 @@ void serve(const Arguments& arguments) {
     const auto table = describe(
         strategy,
         {.processed_at = keep_done > 0,
-         .partition_key = fifo == "key" || fair,
+         .partition_key = fifo.ends_with("key") || fair,
          .fifo = fifo == "one" || fifo == "all",
          .isolation = level_named(arguments.text("isolation"))},
         arguments.text("table", "jobs"));
@@ -244,6 +245,9 @@ void serve(const Arguments& arguments) {
         .poll_interval(std::chrono::milliseconds(arguments.number("poll_ms", 20)))
         .drain(arguments.number("drain", 0) == 1);
     if (fifo == "key") subscription.order(Ordering::key_relaxed);
+    if (fifo == "strict_key") subscription.order(Ordering::key);
+    if (const std::chrono::milliseconds delay(arguments.number("backoff_ms", 0)); delay > 0ms)
+        subscription.backoff(delay, delay);
     if (fair) subscription.fair();
     if (keep_done > 0) subscription.keep_done(std::chrono::milliseconds(keep_done));
     if (arguments.number("careless", 0) == 1)

@@ -67,13 +67,13 @@ struct DrivenIntake {
 
     JobList start() {
         if (!can_start()) throw std::logic_error("no task can start");
-        auto task = intake.start_task();
+        auto task = intake.start_task(now);
         return post(), task;
     }
 
     // The job's settlement stays pending.
     void end_handler(const JobList& task) {
-        intake.job_settling(*task.front(), now);
+        intake.job_settling(*task.front(), run_time, now);
         intake.task_finished(task, run_time);
         post();
     }

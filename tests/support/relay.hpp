@@ -96,6 +96,12 @@ public:
         while (cut_) wake();
     }
 
+    // While it is down, the relay closes each connection at once.
+    void set_down(bool is_down) {
+        is_down_ = is_down;
+        cut();
+    }
+
 private:
     struct Line {
         int client;
@@ -161,7 +167,7 @@ private:
             const bool cut = cut_; // read once, so that a cut applies to all connections
             lines_.remove_if([this, cut](Line& line) {
                 bool asks = false;
-                bool goes_on = !cut && pass(line.client, line.server, asks);
+                bool goes_on = !cut && !is_down_ && pass(line.client, line.server, asks);
                 if (asks && std::exchange(line.answered, false)) ++round_trips_;
                 goes_on = goes_on && (hold_ || pass(line.server, line.client, line.answered, true));
                 if (cut) ::send(line.client, last_words_.data(), last_words_.size(), MSG_NOSIGNAL);
@@ -227,6 +233,7 @@ private:
     std::atomic<bool> is_silent_{false};
     std::atomic<int> rounds_{0};
     std::atomic<bool> cut_{false};
+    std::atomic<bool> is_down_{false};
     std::string last_words_; // written only while cut_ is false
     std::atomic<int> round_trips_{0};
     std::atomic<std::size_t> connections_{0};

@@ -1,6 +1,8 @@
 // Starting and ending worker processes.
 #include "support/workers.hpp"
 
+#include <sys/wait.h>
+
 #include <fstream>
 
 namespace rowq::test {
@@ -10,6 +12,12 @@ bool Worker::ends_well() {
     }
     const int status = child_.wait();
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
+}
+
+bool Worker::has_ended() const {
+    siginfo_t ended{};
+    waitid(P_PID, static_cast<id_t>(pid_), &ended, WEXITED | WNOHANG | WNOWAIT);
+    return ended.si_pid != 0;
 }
 
 std::int64_t Worker::kill() {

@@ -25,6 +25,7 @@ public:
     void signal(int number) const { child_.signal(number); }
     // Waits for the process to end and returns whether it exited with status 0.
     [[nodiscard]] bool ends_well();
+    [[nodiscard]] bool has_ended() const;
     // Kills and reaps the process. Returns the time just before the signal.
     std::int64_t kill();
 

@@ -4,6 +4,8 @@
 #include "core/foundation/base/value_conversions.hpp"
 #include "features/control/heartbeat.hpp"
 
+#include <set>
+
 namespace rowq::detail::history {
 
 using consume::Decision, consume::Job;
@@ -63,7 +65,7 @@ void name_crashed_worker(RunRecord& crash, std::span<const WorkerInfo> workers, 
 const Record& record_of(const Job& job) { return static_cast<const Record&>(*job.record); }
 
 claim::Records find_crashes(
-    Recorder& recorder, const claim::Queue& queue, std::span<const Job* const> jobs) {
+    Recorder& recorder, const claim::Queue& queue, std::span<Job* const> jobs) {
     constexpr std::size_t records_per_job = 20;
     const auto catalog = queue.schema->catalog();
     const auto needs_row = [&](const Job& job) {
@@ -82,10 +84,13 @@ claim::Records find_crashes(
     const auto* result = results.begin();
     std::vector<WorkerInfo> workers;
     claim::Records crashes;
-    for (const Job* job : jobs) {
+    for (Job* job : jobs) {
         const auto earlier = sql::HistorySql::read(*result++);
         const bool never_failed = needs_row(*job) && (result++)->rows() > 0;
-        if (!has_unrecorded_crash(job->content, earlier, never_failed)) continue;
+        const bool is_unrecorded = has_unrecorded_crash(job->content, earlier, never_failed);
+        if (is_unrecorded || !earlier.empty())
+            job->set_crashes(count_crashes(job->content, earlier));
+        if (!is_unrecorded) continue;
         if (crashes.empty())
             workers = decode_heartbeats(
                 recorder.read(std::array{recorder.statements().select_heartbeats()}).front());
@@ -166,10 +171,23 @@ bool has_unrecorded_crash(
     return job.lease_expired || is_covered;
 }
 
+// Crashes can go unrecorded, so this counts the attempts that have no outcome.
+int count_crashes(const Content& job, std::span<const sql::StoredRun> records) {
+    std::set<int> failed;
+    for (const auto& record : records) {
+        const auto& run = record.run;
+        if (run.outcome == RunOutcome::redriven) break;
+        if (run.outcome == RunOutcome::failed || run.outcome == RunOutcome::dead)
+            failed.insert(run.attempt);
+    }
+    if (!job.lease_expired && failed.contains(job.attempt - 1)) return 0;
+    return std::max(job.attempt - 1 - static_cast<int>(failed.size()), 1);
+}
+
 void begin_records(
     Recorder& recorder, const TableSpec& described, const claim::Queue& queue,
     const consume::JobList& claimed) {
-    std::vector<const Job*> maybe_crashed;
+    std::vector<Job*> maybe_crashed;
     for (const auto& one : claimed) {
         Job& job = consume::as_job(one);
         job.record = recorder.begin(described, job.content);

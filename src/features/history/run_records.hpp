@@ -34,7 +34,7 @@ private:
 // Gives the jobs of a claim their records, unless the history is off.
 //
 // A crashed worker writes no record, so the next one does, here. That is before the handler starts, because it
-// may crash too. Sends statements only if a job shows signs of a crash, and ignores their errors.
+// may crash too. Its records also correct the job's crashes(). Sends statements only if a job shows signs of a crash, and ignores their errors.
 void begin_records(
     Recorder& recorder, const TableSpec& described, const claim::Queue& queue,
     const consume::JobList& claimed);
@@ -43,5 +43,8 @@ void begin_records(
 // `never_failed`: its row would show a failure, and shows none.
 [[nodiscard]] bool has_unrecorded_crash(
     const Content& job, std::span<const sql::StoredRun> records, bool never_failed);
+
+// See ScheduledJob::crashes(). `records` are the job's, newest first.
+[[nodiscard]] int count_crashes(const Content& job, std::span<const sql::StoredRun> records);
 
 } // namespace rowq::detail::history

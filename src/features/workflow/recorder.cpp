@@ -211,10 +211,11 @@ void Recorder::check_stop() {
 void Recorder::check_stop_in_database() {
     check_stop();
     if (confirmed_at_.load() > store_.timeline().now() - max_confirmation_age) return;
-    if (store_
-            .read(sql::select_if_job_may_go_on(store_.statements(), id_, attempt_, reads_requests_))
-            .rows() == 0)
-        halt(std::make_exception_ptr(Interrupted()));
+    const auto query =
+        sql::select_if_job_may_go_on(store_.statements(), id_, attempt_, reads_requests_);
+    bool may_go_on = false;
+    wait_out_outage([&] { may_go_on = store_.read(query).rows() > 0; });
+    if (!may_go_on) halt(std::make_exception_ptr(Interrupted()));
     confirmed_at_ = store_.timeline().now();
     check_stop();
 }
@@ -260,20 +261,15 @@ Effects Recorder::statements_to_store(Record& record) {
     return changes;
 }
 
-// The work is done, so a step is stored even if its job has to stop. Giving up would repeat that work,
-// so an outage is waited out, as for an ack, until the job has to stop. If the reply to an earlier
-// try was lost, the next one finds the stored value.
-Record Recorder::store(Record record) {
+// Repeats `work` during an outage, until the job has to stop. A statement that times out behind a lock on the job
+// table has lost its connection too.
+void Recorder::wait_out_outage(const std::function<void()>& work) const {
     constexpr Backoff backoff{std::chrono::milliseconds(50), std::chrono::seconds(1)};
     // About five minutes. A claim can outlive the failure, if only new connections are refused.
     constexpr int max_tries = 300;
-    const auto changes = statements_to_store(record);
     for (int tries = 1;; ++tries) try {
-            return try_to_store(record, changes);
+            return work();
         } catch (const Error& error) {
-            if (store_.database()->kind() == db::Kind::sqlite &&
-                error.cause() == ErrorCause::lock_not_available)
-                throw with_hint_at_own_lock(error);
             const bool is_unreachable = error.code() == ErrorCode::connect ||
                                         error.connection_lost() ||
                                         error.cause() == ErrorCause::read_only;
@@ -281,6 +277,20 @@ Record Recorder::store(Record record) {
             if (!is_unreachable || tries == max_tries || !job || job->must_stop()) throw;
             runtime::pause(backoff.delay(tries));
         }
+}
+
+// The work is done, so a step is stored even if its job has to stop. Giving up would repeat that work. If the
+// reply to an earlier try was lost, the next one finds the stored value.
+Record Recorder::store(Record record) try {
+    const auto changes = statements_to_store(record);
+    Record stored;
+    wait_out_outage([&] { stored = try_to_store(record, changes); });
+    return stored;
+} catch (const Error& error) {
+    if (store_.database()->kind() == db::Kind::sqlite &&
+        error.cause() == ErrorCause::lock_not_available)
+        throw with_hint_at_own_lock(error);
+    throw;
 }
 
 Record Recorder::try_to_store(Record& record, const Effects& changes) {

@@ -85,6 +85,7 @@ private:
     void apply_earlier_progress();
     void add_effects_of_death(const std::string& dead_letter_queue, Effects& effects);
     [[nodiscard]] Effects statements_for_progress(const Record& record);
+    void wait_out_outage(const std::function<void()>& work) const;
     [[nodiscard]] Record try_to_store(Record& record, const Effects& changes);
     [[nodiscard]] bool store_if_job_may_go_on(const Record& record);
 

@@ -158,7 +158,7 @@ void Simulation::throw_busy(std::chrono::milliseconds limit) const {
         for (const auto& problem : broker->health().problems) problems += "; " + problem;
     }
     const auto has_open_transaction = [](auto* one) {
-        return one->database()->held_write_lock_within({});
+        return one->database()->handler_holds_write_lock();
     };
     if (std::ranges::any_of(running_brokers(), has_open_transaction))
         problems +=

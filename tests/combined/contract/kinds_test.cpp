@@ -2,6 +2,7 @@
 #include "support/matrix.hpp"
 
 #include <rowq/admin.hpp>
+#include <rowq/control.hpp>
 #include <rowq/json.hpp>
 #include <rowq/receiver.hpp>
 #include <rowq/schedule.hpp>
@@ -70,6 +71,19 @@ TEST_P(JobKinds, reach_typed_handlers_by_their_exact_name_or_alias) {
     others.otherwise(succeed);
     drain(others);
     EXPECT_EQ(count(), 0);
+}
+
+TEST_P(JobKinds, that_are_unknown_are_logged_by_a_worker_that_is_idle_when_they_arrive) {
+    Kinds kinds;
+    kinds.add("known", succeed);
+    auto worker = broker();
+    worker.subscribe(table(), "q", kinds);
+    worker.start();
+    ASSERT_TRUE(eventually_reported(BrokerEvent::Type::idle));
+    push("known");
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack));
+    push("misspelt");
+    EXPECT_TRUE(eventually([&] { return warned("of the kind \"misspelt\""); }));
 }
 
 TEST_P(JobKinds, that_are_unknown_starve_no_others) {

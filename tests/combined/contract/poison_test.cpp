@@ -3,6 +3,8 @@
 #include "core/storage/db/pool.hpp"
 #include "support/matrix.hpp"
 
+#include <rowq/admin.hpp>
+#include <rowq/control.hpp>
 #include <rowq/kinds.hpp>
 
 #include <algorithm>
@@ -10,6 +12,8 @@
 #include <thread>
 
 namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
 
 class CrashEvidence : public QueueTest {
 protected:
@@ -117,12 +121,35 @@ TEST_P(Suspects, hold_up_no_other_job_of_their_partition_key) {
     EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 30)) << recorder->troubles();
 }
 
-TEST_P(Suspects, do_not_include_a_job_with_three_attempts_left) {
+// Such as long jobs that several deploys have killed.
+TEST_P(Suspects, with_attempts_to_spare_are_soon_running_side_by_side) {
     add_crashed(1, 4, 3);
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", handler()).workers(4).max_attempts(5).dead_letter("failed");
     broker.start();
     EXPECT_TRUE(eventually([&] { return long_jobs == 4; }));
+    gate.open();
+}
+
+TEST_P(Suspects, do_not_include_a_job_after_its_first_crash) {
+    add_crashed(1, 4, 2);
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", handler()).workers(4).dead_letter("failed").backoff(1h, 1h);
+    broker.start();
+    EXPECT_TRUE(eventually([&] { return long_jobs == 4; }));
+    EXPECT_EQ(recorder->count(BrokerEvent::Type::released), 0U);
+    gate.open();
+}
+
+TEST_P(Suspects, that_have_crashed_again_let_other_jobs_go_first) {
+    add_crashed(1, 1, 6);
+    insert_range(session(), 2, 20);
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", handler()).dead_letter("failed").backoff(1h, 1h);
+    broker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 19)) << recorder->troubles();
+    ASSERT_TRUE(eventually([&] { return long_jobs == 1; }));
+    EXPECT_EQ(recorder->all(BrokerEvent::Type::started).back().attempt, 6);
     gate.open();
 }
 
@@ -168,6 +195,29 @@ TEST_P(RetriesWithoutCrashMark, are_no_suspects) {
     Broker broker = this->broker();
     start(broker);
     EXPECT_TRUE(eventually_reported(BrokerEvent::Type::started, 4));
+    gate.open();
+}
+
+TEST_P(
+    RetriesWithoutCrashMark, are_no_suspects_on_any_attempt_if_the_history_shows_their_failures) {
+    insert_range(session(), 1, 4);
+    Broker broker = this->broker();
+    migrate(broker, {.table = "jobs"});
+    Admin(broker, jobs()).set_history({.enabled = true});
+    std::atomic<int> late_runs = 0;
+    const auto fail_at_first = [&](const std::string&, const Delivery& job) {
+        if (job.attempt() < 13) return retry_after(20ms);
+        ++late_runs;
+        gate.wait();
+        return ack();
+    };
+    broker.subscribe(jobs(), "q", fail_at_first)
+        .workers(4)
+        .poll_interval(often)
+        .dead_letter("failed");
+    broker.start();
+    EXPECT_TRUE(eventually([&] { return late_runs == 4; }));
+    EXPECT_FALSE(recorder->has_said(BrokerEvent::Type::warning, "may have crashed"));
     gate.open();
 }
 

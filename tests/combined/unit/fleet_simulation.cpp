@@ -369,7 +369,7 @@ private:
 
     void step(Process& process) {
         for (auto& one : process.subscribers) {
-            if (one.intake.next_start() <= now_) return start(one, one.intake.start_task());
+            if (one.intake.next_start() <= now_) return start(one, one.intake.start_task(now_));
         }
         if (load_.leases) return run_round(process);
         for (auto& one : process.subscribers) {
@@ -674,7 +674,7 @@ private:
     void settle(Subscriber& one, const JobList& jobs, Duration handler_time) {
         for (const auto& job : jobs) {
             count_running(job, -1);
-            one.intake.job_settling(*job, now_);
+            one.intake.job_settling(*job, handler_time, now_);
         }
         const auto free_worker = [&one, jobs, handler_time] {
             one.intake.task_finished(jobs, handler_time);

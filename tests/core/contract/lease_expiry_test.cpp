@@ -1,10 +1,10 @@
 // Leases that expire while their jobs run. Other leases must not be affected.
 #include "support/matrix.hpp"
+#include "support/relay_to.hpp"
 
 #include <atomic>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <string>
 
 namespace rowq::test { namespace {
@@ -102,11 +102,18 @@ TEST_P(LeasesBesideLocks, locked_row_does_not_block_other_renewals) {
     unlock_table(*foreign);
 }
 
-TEST_P(LeaseExpiry, expiry_is_reported_and_the_job_can_still_be_settled) {
+using LeaseExpiryOnServers = QueueTest;
+
+ROWQ_CASES(LeaseExpiryOnServers, cases_where([](const Case& c) {
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(LeaseExpiryOnServers, expiry_is_reported_and_the_job_can_still_be_settled) {
     add({.id = 1});
     Gate gate;
     std::atomic<bool> stopped{false};
-    Broker broker = this->broker();
+    RelayTo relay(database());
+    Broker broker(relay.url(), options());
     broker
         .subscribe(
             jobs(), "q",
@@ -119,14 +126,12 @@ TEST_P(LeaseExpiry, expiry_is_reported_and_the_job_can_still_be_settled) {
         .lease(1s);
     broker.start();
     ASSERT_TRUE(eventually_reported(BrokerEvent::Type::started));
-    const auto foreign = database().connect();
-    lock_table(*foreign);
+    relay.set_down(true);
     EXPECT_TRUE(eventually([&] { return stopped.load(); }));
-    ASSERT_TRUE(eventually_reported(BrokerEvent::Type::warning));
-    const auto warnings = recorder->all(BrokerEvent::Type::warning);
-    EXPECT_EQ(warnings.back().row, "1");
+    EXPECT_TRUE(eventually(
+        [&] { return recorder->has_said(BrokerEvent::Type::warning, "job 1 expired"); }));
     EXPECT_EQ(recorder->count(BrokerEvent::Type::lost), 0U);
-    unlock_table(*foreign);
+    relay.set_down(false);
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Type::ack)) << recorder->troubles();
 }
@@ -220,11 +225,7 @@ TEST_P(LeasesBesideALockedTable, are_renewed_while_it_is_locked) {
             return end != last;
         }));
     }
-    ASSERT_TRUE(eventually_reported(BrokerEvent::Type::warning, 2));
-    std::set<std::string> ended;
-    for (const RecordedEvent& recorded : recorder->all(BrokerEvent::Type::warning))
-        ended.insert(recorded.row);
-    EXPECT_EQ(ended, (std::set<std::string>{"1", "2"})) << recorder->troubles();
+    EXPECT_FALSE(recorder->has_said(BrokerEvent::Type::warning, "expired"));
     unlock_table(*foreign);
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 3)) << recorder->troubles();

@@ -50,7 +50,8 @@ public:
             if (event_is_next) events_.extract(events_.begin()).mapped()();
         }
         require(intake_.is_idle(), "work is left in flight");
-        require(suspect_slot_.is_free(), "a job has kept the suspect slot");
+        require(!suspect_slot_.is_taken, "a job has kept the suspect slot");
+        require(suspect_slot_.exposed == 0, "a suspect stays exposed");
         require(intake_.jobs.count(DeliveryPhase::done) == deliveries_, "a delivery has not ended");
     }
 
@@ -70,6 +71,9 @@ private:
         if (!condition) throw std::logic_error(problem);
     }
     static SimulatedJob& simulated(const JobPtr& job) { return static_cast<SimulatedJob&>(*job); }
+    static bool runs_alone(const ScheduledJob& job) {
+        return job.is_suspect() && job.has_few_attempts();
+    }
     std::size_t below(std::size_t limit) { return (random_() >> 8U) % limit; }
 
     // Most steps are fast, and some stall for seconds.
@@ -122,7 +126,7 @@ private:
                                        ? SessionConsumer::next_claim(intake_, now_)
                                        : rules_.claim_due(now_);
             if (intake_.next_start() <= now_) {
-                start(intake_.start_task());
+                start(intake_.start_task(now_));
             } else if (claim_due <= now_) {
                 const std::size_t tasks = config_.holds_sessions ? 1 : rules_.claim_size(now_);
                 send_claim(intake_.begin_claim(tasks, rules_.prefetch(), now_), {});
@@ -160,7 +164,7 @@ private:
             content->attempt = row.attempt;
             content->lease_expired = row.lease_expired;
             auto job = std::make_shared<SimulatedJob>(std::move(content), i, max_attempts_);
-            if (claim.skips_suspects && job->is_suspect()) continue;
+            if (job->is_suspect() && job->attempt() > claim.suspects_above) continue;
             row.claimed = true;
             result.jobs.push_back(std::move(job));
             result.full = result.jobs.size() == claim.limit;
@@ -174,7 +178,7 @@ private:
         for (const auto& job : task) {
             Row& row = rows_[simulated(job).row];
             require(!std::exchange(row.running, true), "a job runs twice at once");
-            if (job->is_suspect()) require(++running_suspects_ == 1, "two suspects run at once");
+            if (runs_alone(*job)) require(++running_suspects_ == 1, "two suspects run at once");
             check_order(simulated(job).row, task);
         }
         running_ += task.size();
@@ -238,8 +242,8 @@ private:
             row.lease_expired = marks_crashes() && job->lost();
             ++row.attempt;
             --running_;
-            if (job->is_suspect()) --running_suspects_;
-            intake_.job_settling(*job, now_);
+            if (runs_alone(*job)) --running_suspects_;
+            intake_.job_settling(*job, 1ms, now_);
         }
     }
 

@@ -39,6 +39,17 @@ TEST_F(IntakeTest, claims_again_when_a_postponed_rescan_is_due) {
     EXPECT_EQ(one.rules.claim_due(now), now + 10ms);
 }
 
+// Under row locks and advisory locks, the claims of several workers overlap.
+TEST_F(IntakeTest, expects_jobs_after_an_empty_claim_that_began_before_the_wake_up) {
+    const auto late = intake.begin_claim(1, 0, now);
+    intake.pacer.wake();
+    one.deliver(intake.begin_claim(1, 0, now), 1);
+    one.deliver(late, 0);
+    EXPECT_LE(intake.next_claim(), now);
+    one.deliver(intake.begin_claim(1, 0, now), 0);
+    EXPECT_EQ(intake.next_claim(), runtime::never);
+}
+
 TEST_F(IntakeTest, prefetches_ordinary_retries) {
     start(5);
     EXPECT_GT(claim({{1}, {2}, {3}, {4}, {4}}).limit, 4U);
@@ -68,11 +79,11 @@ TEST_F(IntakeTest, pauses_prefetching_after_a_last_attempt) {
 
 TEST_F(IntakeTest, keeps_the_first_suspect_of_a_claim_and_all_ordinary_jobs) {
     start(5);
-    claim({{4, true}, {4, true}, {3, true}, {1}});
+    claim({{4, true}, {4, true}, {2, true}, {1}});
     EXPECT_EQ(one.perform_releases(), 1U);
     EXPECT_TRUE(run().front()->is_suspect());
     for (int i = 0; i < 2; ++i) finish(run());
-    EXPECT_TRUE(claim({{1}}).skips_suspects);
+    EXPECT_EQ(claim({{1}}).suspects_above, 0);
 }
 
 TEST_F(IntakeTest, claims_waiting_suspects_one_by_one) {
@@ -87,17 +98,45 @@ TEST_F(IntakeTest, claims_waiting_suspects_one_by_one) {
     EXPECT_GT(claim({}).limit, 1U);
 }
 
-TEST_F(IntakeTest, frees_the_slot_of_a_suspect_that_is_released_or_being_settled) {
+TEST_F(IntakeTest, frees_the_slot_of_a_suspect_that_is_released_or_whose_settlement_is_blocked) {
     start(5);
     claim({{4, true}});
     intake.restrict({.version = 1});
     EXPECT_EQ(one.perform_releases(), 1U);
-    EXPECT_TRUE(slot.is_free());
+    EXPECT_FALSE(slot.is_taken);
     claim({{4, true}});
-    const auto task = run();
-    EXPECT_FALSE(slot.is_free());
-    intake.job_settling(*task.front(), now);
-    EXPECT_TRUE(slot.is_free());
+    one.end_handler(run());
+    intake.release_stale(now);
+    EXPECT_TRUE(slot.is_taken);
+    intake.release_stale(now + 1s);
+    EXPECT_FALSE(slot.is_taken);
+}
+
+TEST_F(IntakeTest, gives_a_suspect_a_head_start_that_grows_until_it_runs_alone) {
+    start(25);
+    for (const auto& [attempt, time] : {std::pair(3, 1s), {4, 4s}, {7, 256s}, {8, 0s}, {24, 0s}}) {
+        claim({{attempt, true}});
+        const auto task = run();
+        intake.release_stale(now + (time > 0s ? time : 100h) - 1ms);
+        EXPECT_TRUE(slot.is_taken) << attempt;
+        intake.release_stale(now + time);
+        EXPECT_EQ(slot.is_taken, time == 0s) << attempt;
+        finish(task);
+    }
+}
+
+TEST_F(IntakeTest, starts_no_suspect_while_a_claim_of_another_queue_may_return_one) {
+    start(25);
+    WorkerBudget other_budget{1};
+    test::DrivenIntake other{now, other_budget, {}, {.suspect_slot = &slot}};
+    const auto early = other.begin_claim();
+    claim({{3, true}});
+    EXPECT_FALSE(one.can_start());
+    EXPECT_LE(intake.next_start(), now + 1s) << "that claim may hang";
+    other.deliver(early, {{3, true}}, true);
+    EXPECT_FALSE(one.can_start());
+    EXPECT_EQ(other.perform_releases(), 1U);
+    EXPECT_TRUE(one.can_start());
 }
 
 TEST_F(IntakeTest, new_restrictions_release_waiting_jobs_only_if_their_version_differs) {

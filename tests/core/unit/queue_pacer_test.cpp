@@ -17,7 +17,7 @@ protected:
     }
     void claim(std::size_t jobs, bool full = false) {
         pacer.claim_began();
-        pacer.claim_returned(jobs, full, now);
+        pacer.claim_returned(jobs, full, pacer.epoch(), now);
     }
     [[nodiscard]] bool may_claim() const { return pacer.next_claim() <= now; }
     [[nodiscard]] QueuePacer::Duration poll_wait() const {
@@ -43,7 +43,7 @@ TEST_F(Pacing, a_short_claim_waits_for_a_wake_up_or_a_poll) {
 TEST_F(Pacing, a_wake_up_during_a_claim_is_remembered) {
     pacer.claim_began();
     pacer.wake();
-    pacer.claim_returned(0, false, now);
+    pacer.claim_returned(0, false, pacer.epoch() - 1, now);
     EXPECT_TRUE(may_claim()) << "the row that woke us may have come after the claim looked";
     claim(0);
     EXPECT_FALSE(may_claim()) << "but once only";

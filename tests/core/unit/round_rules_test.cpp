@@ -51,6 +51,15 @@ TEST_F(Rounds, wait_for_most_workers_or_the_next_poll_under_steady_traffic) {
     EXPECT_EQ(one.begin_claim().limit, 6U);
 }
 
+TEST_F(Rounds, do_not_leave_short_jobs_to_the_next_poll_beside_long_ones) {
+    one.run_time = 5ms;
+    pause_notifications();
+    one.fill();
+    start_all();
+    finish_one();
+    EXPECT_TRUE(one.wants_claim());
+}
+
 TEST_F(Rounds, prefetch_one_pace_of_a_backlog_and_start_when_a_quarter_is_left) {
     one.fill();
     start_all();
@@ -120,17 +129,17 @@ TEST_F(Rounds, let_no_ack_wait_under_a_reached_limit_or_in_a_stop) {
 }
 
 TEST(RecentJobsTest, estimate_the_run_time_from_the_first_job) {
-    RecentJobs recent;
-    EXPECT_EQ(recent.runs_in(100ms, 4), 0U);
-    recent.record_run(1ms);
-    EXPECT_EQ(recent.runs_in(100ms, 4), 400U);
-    for (int i = 0; i < 200; ++i) recent.record_run(1min);
-    EXPECT_EQ(recent.runs_in(100ms, 4), 0U);
+    Durations runs;
+    EXPECT_EQ(runs.fit_into(100ms, 4), 0U);
+    runs.record(1ms);
+    EXPECT_EQ(runs.fit_into(100ms, 4), 400U);
+    for (int i = 0; i < 200; ++i) runs.record(1min);
+    EXPECT_EQ(runs.fit_into(100ms, 4), 0U);
 }
 
 TEST(RecentJobsTest, limit_the_bytes_of_a_claim) {
     RecentJobs recent;
-    const auto max_claim = [&] { return recent.max_claim(RecentJobs::max_claim_bytes); };
+    const auto max_claim = [&] { return recent.max_claim(64U << 20U); };
     EXPECT_EQ(max_claim(), 16U) << "of unknown size";
     recent.record_claim(8, 8U << 20U);
     EXPECT_EQ(max_claim(), 32U);

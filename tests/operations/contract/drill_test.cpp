@@ -638,6 +638,29 @@ TEST_P(LongDrill, a_job_kills_five_processes_while_others_finish) {
     expect(1, "crash_loop", "[job=1] [crashed=5 times]");
 }
 
+TEST_P(LongDrill, a_long_job_is_not_blamed_for_the_crashes_of_another) {
+    keep_history();
+    sql("DELETE FROM jobs WHERE id > 2");
+    const WorkerArguments arguments{
+        {"workers", "2"}, {"until", gate_file()}, {"abort_on", "2"}, {"backoff_ms", "10"}};
+    const auto crashes = [&](int job) {
+        return admin().history({{.job = job, .outcomes = {RunOutcome::crashed}}}).runs.size();
+    };
+    while (crashes(1) < 3) {
+        EXPECT_FALSE(launch(arguments)->ends_well());
+        expire_leases();
+    }
+    EXPECT_EQ(warnings_of(admin(), {.max_due_age = 9h}).find("[job=1]"), std::string::npos);
+    EXPECT_NE(admin().explain(1).reasons.front().code, "crash_loop");
+
+    open_gate();
+    while (crashes(2) < crashes(1) + 2) {
+        EXPECT_FALSE(launch(arguments)->ends_well());
+        expire_leases();
+    }
+    expect_finding("crash_loop", "[job=2]");
+}
+
 TEST_P(Drill, urgent_jobs_starve_a_priority_for_two_days) {
     insert_range(session(), 51, 1'000);
     sql("UPDATE jobs SET retry_after = " + instant_from_now(database(), -1));

@@ -131,6 +131,23 @@ TEST_F(JudgedRuns, a_job_loops_until_it_makes_progress) {
     }
 }
 
+TEST_F(JudgedRuns, a_job_is_not_blamed_for_crashes_that_another_explains) {
+    const auto is_blamed = [&](int job) {
+        Runs own = runs;
+        std::erase_if(own, [&](const RunRecord& run) { return run.job != job; });
+        return rules.judge_job(own, runs).has_value();
+    };
+    add(4, {.job = 1, .outcome = Ending::crashed});
+    add(3, {.job = 2, .outcome = Ending::crashed});
+    EXPECT_FALSE(is_blamed(1) || is_blamed(2));
+    add(3, {.job = 2, .outcome = Ending::crashed});
+    EXPECT_FALSE(is_blamed(1));
+    EXPECT_TRUE(is_blamed(2));
+    add(5, {.job = 1, .outcome = Ending::crashed});
+    add(3, {.job = 2, .outcome = Ending::crashed});
+    EXPECT_TRUE(is_blamed(1) && is_blamed(2)) << "each has crashed without the other";
+}
+
 TEST_F(JudgedRuns, a_job_may_poll_for_some_minutes) {
     add(200, {.job = 1, .outcome = Ending::snoozed});
     EXPECT_EQ(rules.judge_job(runs).value().severity, Severity::info);

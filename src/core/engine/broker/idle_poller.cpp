@@ -42,10 +42,6 @@ bool is_early(const consume::QueuePacer::Poll& poll) noexcept {
     return poll.wait < notify::TablePoll::interval;
 }
 
-std::string_view question_of(const consume::Consumer& consumer) {
-    return consumer.queue().plan.inspection.due_queues.text();
-}
-
 // Keeps stale planner statistics from slowing down the tables that have a backlog.
 runtime::Time refresh_statistics(
     db::Database& database, const Consumers& consumers, const notify::TablePolls& tables) {
@@ -200,8 +196,8 @@ bool IdlePoller::was_read_only() {
 }
 
 void IdlePoller::Plan::add(consume::Consumer& consumer, const consume::Wakeups::Poll& poll) {
-    auto& requests = poll.needs_claim ? claims : questions[question_of(consumer)];
-    requests.push_back({&consumer, poll.epoch});
+    auto& requests = poll.question == nullptr ? claims : questions[poll.question->text()];
+    requests.push_back({&consumer, poll.epoch, poll.question});
 }
 
 // A queue whose poll is not yet due goes along if it needs no further statement.
@@ -214,11 +210,11 @@ IdlePoller::Plan IdlePoller::plan_table_poll(const Subscribers& subscribers) con
         if (!poll || is_early(*poll)) continue;
         if (poll->after + poll->wait <= next_poll)
             plan.add(*consumer, *poll);
-        else if (!poll->needs_claim)
+        else if (poll->question != nullptr)
             later.emplace_back(consumer, *poll);
     }
     for (const auto& [consumer, poll] : later) {
-        if (plan.questions.contains(question_of(*consumer))) plan.add(*consumer, poll);
+        if (plan.questions.contains(poll.question->text())) plan.add(*consumer, poll);
     }
     return plan;
 }
@@ -248,7 +244,7 @@ IdlePoller::Plan IdlePoller::plan_early_poll(const Subscribers& subscribers) con
 IdlePoller::Plan IdlePoller::plan_after_write(const Subscribers& subscribers) {
     Plan plan;
     for (auto* consumer : subscribers) {
-        if (const auto poll = consumer->wakeups().next_poll(); poll && !poll->needs_claim)
+        if (const auto poll = consumer->wakeups().next_poll(); poll && poll->question != nullptr)
             plan.add(*consumer, *poll);
         else
             consumer->wakeups().wake();
@@ -264,8 +260,8 @@ void IdlePoller::poll(Occasion occasion) {
                              : occasion == Occasion::early_poll ? plan_early_poll(subscribers)
                                                                 : plan_after_write(subscribers);
         Answers answers;
-        for (const auto& [consumer, epoch] : planned.claims)
-            answers.push_back({&consumer->wakeups(), Answer::Kind::claim, epoch});
+        for (const auto& request : planned.claims)
+            answers.push_back({&request.consumer->wakeups(), Answer::Kind::claim, request.epoch});
         consume::Wakeups::answer(std::exchange(answers, {}));
 
         if (!poll_together(name, planned, occasion, answers)) {
@@ -341,7 +337,7 @@ db::Call IdlePoller::select_due(const Requests& requests) {
     const auto& queue = requests.front().consumer->queue();
     auto inputs = queue.inputs();
     inputs.ids = queue.dialect.list_of(names);
-    return query::bind(queue.plan.inspection.due_queues, inputs);
+    return query::bind(*requests.front().question, inputs);
 }
 
 void IdlePoller::deliver(const Requests& requests, const db::Result& due_queues, Answers& answers) {

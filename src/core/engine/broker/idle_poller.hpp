@@ -37,6 +37,7 @@ private:
     struct Request {
         consume::Consumer* consumer;
         consume::Consumer::WakeEpoch epoch;
+        const sql::Statement* question;
     };
     using Answers = std::vector<consume::Wakeups::Answer>;
 

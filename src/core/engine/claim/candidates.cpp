@@ -27,7 +27,9 @@ db::Result Candidates::next(std::int64_t limit) {
             return {};
         }
         const auto& statement = resumes_ ? scan_.after_cursor.value() : scan_.from_head;
-        auto rows = run_(query::bind(statement, inputs_));
+        auto call = query::bind(statement, inputs_);
+        call.max_bytes = inputs_.max_bytes;
+        auto rows = run_(call);
         resumes_ = std::cmp_equal(rows.rows(), limit) && scan_.after_cursor;
         if (rows.rows() == 0) continue;
         position_ = query::position_of(statement, rows, rows.rows() - 1);
@@ -37,10 +39,13 @@ db::Result Candidates::next(std::int64_t limit) {
 
 std::vector<ClaimedRow> Candidates::take(std::size_t n) {
     std::vector<ClaimedRow> rows;
-    while (rows.size() < n) {
+    while (rows.size() < n && inputs_.max_bytes > 0) {
+        const std::size_t known = rows.size();
         auto page = next(static_cast<std::int64_t>(n - rows.size()));
         if (page.rows() == 0) break;
         query::append_claimed(rows, scan_.from_head, std::move(page));
+        inputs_.max_bytes -=
+            std::min(query::bytes_of(std::span(rows).subspan(known)), inputs_.max_bytes);
     }
     return rows;
 }

@@ -22,7 +22,7 @@ public:
     // Returns up to `limit` rows with the columns of the scan, or no rows at the
     // end of the queue.
     [[nodiscard]] db::Result next(std::int64_t limit);
-    // Decodes the next `n` rows, or as many as are left.
+    // Decodes the next `n` rows, or as many as are left. All calls together keep to Filter::max_bytes.
     [[nodiscard]] std::vector<ClaimedRow> take(std::size_t n);
 
 private:

@@ -48,7 +48,8 @@ ClaimResult Claims::claim_keys(const ClaimRequest& request, std::span<KeyShare> 
     ClaimResult all;
     ClaimRequest of_key = request;
     for (auto& share : shares) {
-        if (request.stop.stop_requested()) break;
+        if (request.stop.stop_requested() || all.bytes >= request.filter.max_bytes) break;
+        of_key.filter.max_bytes = request.filter.max_bytes - all.bytes;
         of_key.filter.key = share.key;
         of_key.limit = share.limit;
         share.exhausted = true;
@@ -57,6 +58,7 @@ ClaimResult Claims::claim_keys(const ClaimRequest& request, std::span<KeyShare> 
             share.claimed = claimed.rows.size();
             share.exhausted = !claimed.full || claimed.rows.empty();
             all.blocked |= claimed.blocked;
+            all.bytes += claimed.bytes;
             for (auto& job : claimed.rows) all.rows.push_back(std::move(job));
         } catch (const Error&) {
             if (all.rows.empty()) throw;

@@ -54,6 +54,9 @@ public:
     // example because the process was suspended.
     [[nodiscard]] virtual bool ended(Timestamp) { return false; }
 
+    // Whether it has expired, and nothing else keeps another worker from claiming the job.
+    [[nodiscard]] virtual bool may_be_taken(Timestamp) { return false; }
+
     // Frees any remaining resources, such as the connection, after the claim is lost.
     virtual void free_resources() noexcept {}
 
@@ -95,6 +98,7 @@ struct ClaimResult {
     std::optional<runtime::Time> rescan_at = {};
     // Set if a limit has done so: when it should have room. A rescan comes sooner, in case something changes.
     std::optional<runtime::Time> limited_until = {};
+    std::size_t bytes = 0; // what counts towards Filter::max_bytes
 };
 
 // The outcome to apply to a job's row.

@@ -45,18 +45,29 @@ inline void append_claim(ClaimCalls& calls, const sql::ClaimQuery& claim, const 
     calls.push_back(query::bind(last, inputs));
 }
 
+inline constexpr std::size_t max_claim_bytes = 16U << 20U;
+
 // Which of a queue's due jobs one claim may take. The default is all of them. Lists
 // are encoded by Dialect::list_of(), and an empty string stands for an empty list.
 struct Filter {
     KeyFilter key = {}; // needs Queue::key_plans
     std::shared_ptr<const query::ExcludedIds> excluded_jobs = {};
-    bool skips_suspects = false;               // see consume::SuspectSlot
+    int suspects_above = no_attempt;           // leaves out the suspects on a higher attempt
     std::string excluded_keys = {};            // needs TableSpec::excludes_keys()
     std::vector<Id> excluded_fifo_groups = {}; // needs TableSpec::all_fifo_groups()
     std::string chosen_ids = {}; // the only candidates, if TableSpec::has_custom_claim()
     // The earliest end of the subscription's own leases. A claim takes over only leases that ended
     // earlier, so that it never claims a job that the subscription still holds.
     Timestamp oldest_lease = Timestamp::max();
+    // Once it has this much data, a claim of leases or file locks takes no further job, and counts as full.
+    std::size_t max_bytes = max_claim_bytes;
+
+    // The filter for the rest of a claim that already has `bytes`.
+    [[nodiscard]] Filter after(std::size_t bytes) const {
+        Filter rest = *this;
+        rest.max_bytes -= std::min(bytes, max_bytes);
+        return rest;
+    }
 };
 
 // Claims skip locked rows, so the lock timeout applies to table locks.
@@ -144,7 +155,8 @@ struct Queue {
         inputs.destination = dead_letter;
         if (filter.key) inputs.key = *filter.key;
         inputs.excluded = filter.excluded_jobs;
-        inputs.skips_suspects = filter.skips_suspects;
+        inputs.suspects_above = filter.suspects_above;
+        inputs.max_bytes = filter.max_bytes;
         inputs.partition_keys = filter.excluded_keys;
         if (!filter.excluded_fifo_groups.empty())
             inputs.held_fifo_groups = dialect.list_of(filter.excluded_fifo_groups);

@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <optional>
 #include <utility>
 
 namespace rowq::detail::claim {
@@ -63,6 +64,17 @@ public:
 
     static constexpr std::chrono::seconds long_lock{5};
 
+    // For a caller that has waited out a lock since that time, instead of failing.
+    void record_wait(runtime::Time since) noexcept {
+        latest_lock_began_ = locked() ? locked_since_.load() : since;
+        latest_lock_seen_ = timeline_.now();
+    }
+    // When the table was first found locked, if it was still locked within `time`.
+    [[nodiscard]] std::optional<runtime::Time> lock_within(runtime::Duration time) const noexcept {
+        if (latest_lock_seen_.load() < timeline_.now() - time) return std::nullopt;
+        return latest_lock_began_.load();
+    }
+
 private:
     using Time = runtime::Time;
 
@@ -77,6 +89,7 @@ private:
         return until <= now && closed_until_.compare_exchange_strong(until, now + max_wait);
     }
     void record_locked(Time since) noexcept {
+        record_wait(since);
         if (!locked()) locked_since_ = since;
         closed_until_ = timeline_.now() + pause;
     }
@@ -90,6 +103,7 @@ private:
     const runtime::Timeline timeline_;
     std::atomic<Time> closed_until_{Time::min()};
     std::atomic<Time> locked_since_{Time::min()};
+    std::atomic<Time> latest_lock_began_{Time::min()}, latest_lock_seen_{Time::min()};
     std::atomic<bool> warned_{false};
 };
 

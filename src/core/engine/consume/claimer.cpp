@@ -59,7 +59,9 @@ claim::ClaimRequest Claimer::request_of(const Claim& claim) const {
     return {
         claim.limit,
         shutdown_,
-        {.excluded_jobs = claim.exclusions, .skips_suspects = claim.skips_suspects},
+        {.excluded_jobs = claim.exclusions,
+         .suspects_above = claim.suspects_above,
+         .max_bytes = claim.max_bytes},
         claim.is_paced};
 }
 
@@ -134,11 +136,15 @@ Claimed Claimer::make_jobs(admission::Admitted& claimed) {
         .blocked = claimed.blocked,
         .rescan_at = claimed.rescan_at,
         .limited_until = claimed.limited_until};
+    const bool hides_crashes =
+        queue_.table.claims_count_attempts() && !queue_.table.has_crash_marker();
     for (auto& held : claimed.rows) {
         result.bytes += size_in_bytes(held->content);
         const bool is_new = has_stored_nothing(*held);
         auto job = make_job(std::move(held));
         if (is_new) job->renew_attempts(0);
+        if (hides_crashes && job->attempt() > unmarked_crashes)
+            job->set_crashes(job->attempt() - 1);
         if (config_.attach) job->attach(config_.attach(job->content, false));
         result.jobs.push_back(std::move(job));
     }

@@ -34,14 +34,20 @@ Intake::Config intake_config(const SubscriptionConfig& config, const claim::Queu
 HeldJobs::Config bounds_of(const claim::Queue& queue) {
     const auto& limits = queue.table.attempt_limits();
     const int limit = limits.highest(); // a batch handler has only one
-    const bool has_suspects = queue.table.has_crash_marker() && limits.any();
     return {
         .batch_size = queue.batch,
         .batch_shares_transaction = std::holds_alternative<sql::RowLockPlan>(queue.plan.claim),
         // Otherwise a job that fails its batches would kill the heads of other FIFO groups.
         .unshared_attempt = queue.table.fifo() && limit > 1 ? std::optional(limit) : std::nullopt,
         .has_spare_attempts = !queue.table.claims_count_attempts() || limits.all() != std::set{1},
-        .suspect_slot = has_suspects ? &db::process_local<SuspectSlot>() : nullptr};
+        .suspect_slot =
+            queue.table.claims_count_attempts() ? &db::process_local<SuspectSlot>() : nullptr,
+        .first_suspect_attempt = queue.table.has_crash_marker() ? 1 : unmarked_crashes + 1};
+}
+
+std::optional<std::chrono::nanoseconds> run_time_of(const Job& job) noexcept {
+    if (!job.ran()) return std::nullopt;
+    return job.run_time();
 }
 
 } // namespace
@@ -75,7 +81,7 @@ Consumer::Consumer(
           {.max_workers = thread_count(*config.options), .timeline = queue_.timeline},
           context_.threads, context_.idle_workers, [this] { run_worker(); }),
       wakeups_(shared_, queue_, admission_, claim_errors_, delivery_history_, [this] {
-          return polls_by_claim();
+          return poll_question();
       }) {
     if (inbox_ != nullptr)
         outlet_.emplace(
@@ -123,11 +129,13 @@ claim::ClaimCallbacks Consumer::claim_callbacks() {
             }};
 }
 
-// A drain, a readiness check and a batch that fills up also look at something when they claim. And the question
-// would read a bloated head that a claim skips.
-bool Consumer::polls_by_claim() const {
-    return config_.options->drain || config_.options->checks_readiness_while_idle ||
-           claimer_.waits_for_batches() || claims_->has_bloated_head() || claims_without_asking();
+// Null if a claim takes the place of the question. A drain, a readiness check and a batch that fills up also look at
+// something when they claim. And the question would read a bloated head that a claim skips.
+const sql::Statement* Consumer::poll_question() const {
+    if (config_.options->drain || config_.options->checks_readiness_while_idle ||
+        claimer_.waits_for_batches() || claims_->has_bloated_head() || claims_without_asking())
+        return nullptr;
+    return &inspector_.poll_question(intake_.pacer.is_paced(queue_.timeline.now()));
 }
 
 void Consumer::start() {
@@ -195,10 +203,11 @@ Consumer::Run Consumer::run_task(Worker& worker) {
     if (!worker.handler_mask)
         worker.handler_mask.emplace(SIG_SETMASK, context_.handler_signal_mask);
     ThreadPool::keep_this_thread();
-    JobList task = intake_.start_task();
+    JobList task = intake_.start_task(queue_.timeline.now());
     auto result = unlocked(worker, [&] { return runner_.run(task); });
     const Time now = queue_.timeline.now();
-    for (const auto& finished : result.finished) intake_.job_settling(job_of(finished), now);
+    for (const auto& finished : result.finished)
+        intake_.job_settling(job_of(finished), run_time_of(job_of(finished)), now);
     return {std::move(result), std::move(task)};
 }
 
@@ -227,12 +236,10 @@ void Consumer::end_claim(const Claim& claim, Claimer::Reply reply, Time now) {
     context_.on_claim(intake_.pacer.next_poll(now));
 }
 
-// Most claims at the pace find nothing, so they are rarely worth the round trips of an inspection.
 void Consumer::plan_inspection(const Claim& claim) {
     const bool idle = intake_.is_idle();
     is_idle_after_jobs_ = !idle;
-    const bool looks =
-        !claim.is_paced || config_.options->drain || !inspector_.has_looked_within(1min);
+    const bool looks = !claim.is_paced || config_.options->drain || inspector_.is_due(true);
     const bool has_become_idle = idle && !std::exchange(has_reported_idle_, true);
     if (looks || has_become_idle) inspection_ = {idle, looks, intake_.pacer.epoch()};
 }
@@ -303,9 +310,7 @@ void Consumer::unlock_and_release(Lock& lock) noexcept {
 void Consumer::on_settling(Job& job) {
     const std::lock_guard lock(mutex_);
     const Time now = queue_.timeline.now();
-    intake_.job_settling(job, now);
-    if (inbox_ != nullptr && budget_->is_shared() && job.ran())
-        intake_.recent.record_run(job.run_time()); // see Outlet::take()
+    intake_.job_settling(job, run_time_of(job), now);
     dispatch(now);
 }
 
@@ -402,9 +407,9 @@ Consumer::Status Consumer::status() const {
     for (const auto& [id, error] : claims_->skipped_rows().reasons(max_jobs))
         status.problems.push_back({"claim_rejected", error, {}, id});
     const std::lock_guard lock(mutex_);
-    if (intake_.jobs.skips_suspects())
+    if (intake_.jobs.suspects.is_slot_taken())
         status.problems.push_back(
-            {"suspect_running", "runs a suspect, and starts no other until that has ended"});
+            {"suspect_running", "runs a suspect, and starts no other beside it yet"});
     status.started = intake_.jobs.started();
     std::size_t free = std::min(
         intake_.free_workers(), budget_->free_workers()); // of a receiver: what its callers ask for

@@ -196,7 +196,7 @@ private:
     };
 
     [[nodiscard]] claim::ClaimCallbacks claim_callbacks();
-    [[nodiscard]] bool polls_by_claim() const;
+    [[nodiscard]] const sql::Statement* poll_question() const;
     void limit_workers(std::size_t usable);
     void run_worker();
     void announce(Time now) noexcept;

@@ -207,6 +207,13 @@ void DeliveryHistory::delay(const Job& job, std::chrono::milliseconds duration) 
     active_ = true;
 }
 
+bool DeliveryHistory::delay_once(const Job& job, std::chrono::microseconds duration) {
+    const std::lock_guard lock(mutex_);
+    const auto now = queue_.timeline.now();
+    active_ = true;
+    return backoff_.delay_once(job.id(), job.attempt(), now + duration, now);
+}
+
 std::vector<Id> DeliveryHistory::skipped() const {
     if (!active_) return {};
     const std::lock_guard lock(mutex_);

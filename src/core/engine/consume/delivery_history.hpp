@@ -42,6 +42,7 @@ public:
     // Make claims leave out a job for a while; see RedeliveryBackoff for the difference.
     void skip(const Job& job, std::chrono::milliseconds duration);
     void delay(const Job& job, std::chrono::milliseconds duration);
+    [[nodiscard]] bool delay_once(const Job& job, std::chrono::microseconds duration);
     [[nodiscard]] std::vector<Id> skipped() const;
 
     // Whether an error means that the queue's primary was demoted while the job was in flight. A

@@ -33,7 +33,7 @@ void HeldJobs::admit_singly(
         const JobPtr& job = rest.front();
         const bool waits = ready_tasks() >= free_workers;
         if (waits && job->is_last_attempt()) return reject(rest, now);
-        if (admit_if_suspect(*job))
+        if (suspects.admit(*job, now))
             add(job, now, waits ? start_by : Time::max());
         else
             reject(rest.first(1), now);
@@ -43,7 +43,7 @@ void HeldJobs::admit_singly(
 // Queues the first of the claimed jobs as one batch, and releases the others. A suspect or a job on its
 // last attempt never shares a batch, so that a crash that another job causes cannot use up that attempt.
 void HeldJobs::admit_batch(const JobList& jobs, Time now) {
-    if (!admit_if_suspect(*jobs.front())) return reject(jobs, now);
+    if (!suspects.admit(*jobs.front(), now)) return reject(jobs, now);
     const auto runs_alone = [&](const JobPtr& job) {
         return job->is_suspect() || job->is_last_attempt() ||
                job->attempt() == config_.unshared_attempt;
@@ -74,28 +74,14 @@ void HeldJobs::reject(std::span<const JobPtr> jobs, Time now) {
         add_for_release(job);
         rejected_.insert(job.get());
         rejected_deadline_ = now + max_release_wait;
-        has_left_suspects_ |= job->is_suspect();
+        suspects.rejected(*job);
     }
 }
 
-// Returns false if the job is a suspect and another one is running.
-bool HeldJobs::admit_if_suspect(const ScheduledJob& job) {
-    return !job.is_suspect() || config_.suspect_slot->take(job);
-}
-
-void HeldJobs::leave_suspect_slot(const ScheduledJob& job) noexcept {
-    if (config_.suspect_slot != nullptr) config_.suspect_slot->leave(job);
-}
-
-void HeldJobs::job_settling(ScheduledJob& job) noexcept {
-    begin_settling(job);
-    leave_suspect_slot(job); // now, because a lock can block the settlement indefinitely
-}
-
 void HeldJobs::job_done(ScheduledJob& job, Time now) {
-    rejected_.erase(&job);
+    if (rejected_.erase(&job) > 0) suspects.rejected(job, true);
+    suspects.job_done(job);
     finish(job, now);
-    leave_suspect_slot(job);
 }
 
 } // namespace rowq::detail::consume

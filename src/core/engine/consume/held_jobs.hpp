@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/engine/consume/job_index.hpp"
-#include "core/engine/consume/suspect_slot.hpp"
+#include "core/engine/consume/suspects.hpp"
 
 #include <optional>
 #include <set>
@@ -20,9 +20,13 @@ public:
         std::optional<int> unshared_attempt = {}; // a job on this attempt gets a batch of its own
         bool has_spare_attempts = true;           // false: a crash would make any claimed job dead
         SuspectSlot* suspect_slot = nullptr;      // may be null if no job is a suspect
+        int first_suspect_attempt = 1;
     };
 
-    explicit HeldJobs(const Config& config) noexcept : config_(config) {}
+    explicit HeldJobs(const Config& config) noexcept
+        : suspects(config.suspect_slot, config.first_suspect_attempt), config_(config) {}
+
+    Suspects suspects;
 
     // Takes the jobs of a claim, of which `free_workers` can start now. The others must start by `start_by`.
     // Returns whether it has kept all.
@@ -30,7 +34,6 @@ public:
     // Releases the jobs of a claim that may not start.
     void reject(std::span<const JobPtr> jobs, Time now);
 
-    void job_settling(ScheduledJob& job) noexcept;
     void job_done(ScheduledJob& job, Time now);
 
     // Nothing is claimed or started before this time, which is in the past unless rejected jobs are on their way back.
@@ -45,25 +48,14 @@ public:
     [[nodiscard]] std::size_t next_batch_size() const noexcept { return next_batch_size_; }
     void shrink_batches() noexcept { next_batch_size_ = 1; }
 
-    // Whether claims leave out the suspects, because the process is running one.
-    [[nodiscard]] bool skips_suspects() const noexcept {
-        return config_.suspect_slot != nullptr && !config_.suspect_slot->is_free();
-    }
-    // Whether it has released a suspect, and no claim has since shown that none is left.
-    [[nodiscard]] bool has_left_suspects() const noexcept { return has_left_suspects_; }
-    void set_left_suspects(bool has_left) noexcept { has_left_suspects_ = has_left; }
-
 private:
     void admit_singly(const JobList& jobs, std::size_t free_workers, Time start_by, Time now);
     void admit_batch(const JobList& jobs, Time now);
-    [[nodiscard]] bool admit_if_suspect(const ScheduledJob& job);
-    void leave_suspect_slot(const ScheduledJob& job) noexcept;
 
     const Config config_;
     std::size_t next_batch_size_ = config_.batch_size;
     std::set<const ScheduledJob*> rejected_;
     Time rejected_deadline_{};
-    bool has_left_suspects_ = false;
     bool may_prefetch_ = config_.has_spare_attempts;
     Time no_prefetch_until_{};
 };

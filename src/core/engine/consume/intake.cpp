@@ -1,5 +1,7 @@
 #include "core/engine/consume/intake.hpp"
 
+#include "core/engine/claim/queue.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -14,6 +16,8 @@ constexpr std::chrono::seconds max_wait_for_worker{1};
 // Nothing announces that another subscription has left the SuspectSlot, so one that has left suspects
 // looks again this often.
 constexpr std::chrono::seconds suspect_poll_interval{1};
+// A claim ends with the job that takes it to this size. A batch may be larger, because its size is the user's choice.
+constexpr std::size_t max_batch_bytes = 64U << 20U;
 // How long a claim or settlement that does not return keeps the workers of a pool waiting.
 constexpr std::chrono::seconds max_reservation{3};
 
@@ -90,7 +94,8 @@ void Intake::stop() {
 }
 
 std::size_t Intake::max_claim() const noexcept {
-    const std::size_t bytes = config.batch_bytes.value_or(RecentJobs::max_claim_bytes);
+    const std::size_t bytes =
+        config.batch_bytes.value_or(jobs.batches() ? max_batch_bytes : claim::max_claim_bytes);
     const bool fills_batch = jobs.batches() && !config.batch_bytes;
     return std::min(
         fills_batch ? recent.jobs_that_fit(bytes) : recent.max_claim(bytes),
@@ -98,15 +103,18 @@ std::size_t Intake::max_claim() const noexcept {
 }
 
 // While suspects wait at the head of the queue, a larger claim would take them all only to release them.
-Claim Intake::new_claim(std::size_t tasks, std::size_t limit) const noexcept {
-    const bool skips = jobs.skips_suspects(); // read once, because other threads can change it
-    const bool seeks = jobs.has_left_suspects() && !skips && limit > 0;
+Claim Intake::new_claim(std::size_t tasks, std::size_t limit) noexcept {
+    const int suspects_above = jobs.suspects.begin_claim();
+    const bool seeks = jobs.suspects.are_left() && suspects_above == no_attempt && limit > 0;
     limit = std::min(limit, seeks ? 1 : max_claim());
     return {
         .tasks = std::min(tasks, limit),
         .limit = limit,
-        .skips_suspects = skips,
+        .suspects_above = suspects_above,
         .seeks_suspect = seeks,
+        .max_bytes = jobs.batches() ? std::max(max_batch_bytes, config.batch_bytes.value_or(0))
+                                    : claim::max_claim_bytes,
+        .epoch = pacer.epoch(),
         .jobs_done = jobs.count(DeliveryPhase::done),
         .restrictions_version = restrictions_.version};
 }
@@ -133,14 +141,18 @@ Claim Intake::begin_claim_with_settlement() noexcept {
 }
 
 void Intake::end_claim(const Claim& claim) noexcept {
-    --(claim.follows_settlement ? following_claims_ : claims_);
-    if (!claim.follows_settlement) claiming_ -= claim.tasks;
+    jobs.suspects.end_claim(claim.suspects_above);
+    if (claim.follows_settlement) {
+        --following_claims_;
+    } else {
+        --claims_;
+        claiming_ -= claim.tasks;
+    }
 }
 
 void Intake::claim_succeeded(const Claim& claim, Claimed claimed, Time now) {
-    end_claim(claim);
     const JobList& found = claimed.jobs;
-    if (claim.seeks_suspect) jobs.set_left_suspects(!found.empty() && found.front()->is_suspect());
+    if (claim.seeks_suspect) jobs.suspects.set_left(!found.empty() && found.front()->is_suspect());
 
     bool kept_all = found.empty();
     if (is_open() && claim.restrictions_version == restrictions_.version) {
@@ -151,15 +163,16 @@ void Intake::claim_succeeded(const Claim& claim, Claimed claimed, Time now) {
         jobs.reject(found, now);
     }
     for (auto& job : claimed.rejected) jobs.add_for_release(std::move(job));
+    end_claim(claim);
     recent.record_claim(found.size(), claimed.bytes);
     budget.charge(member_id, std::min(found.size(), claim.tasks));
 
     const bool full = claimed.full || !kept_all;
-    pacer.claim_returned(found.size(), full, now);
+    pacer.claim_returned(found.size(), full, claim.epoch, now);
     // A claim that has stopped short of both its limit and the end of the queue goes on at once.
     if (full && found.size() < claim.limit) pacer.wake();
     if (claimed.rescan_at) pacer.claim_by(*claimed.rescan_at);
-    if (jobs.has_left_suspects()) pacer.claim_by(now + suspect_poll_interval);
+    if (jobs.suspects.are_left()) pacer.claim_by(now + suspect_poll_interval);
     held_until_ = claimed.limited_until.value_or(claimed.rescan_at.value_or(Time::max()));
 
     wakes_when_job_done_ |= claimed.blocked;
@@ -181,24 +194,28 @@ Intake::Time Intake::next_start() const noexcept {
     const bool has_slot =
         jobs.batches() || jobs.started_count() < config.max_in_flight.value_or(config.workers);
     const bool has_worker = share().may_start && running() < config.workers;
-    return jobs.ready_tasks() > 0 && has_slot && has_worker ? jobs.blocked_until() : Time::max();
+    if (jobs.ready_tasks() == 0 || !has_slot || !has_worker) return Time::max();
+    return std::max(jobs.blocked_until(), jobs.suspects.earliest_start(*jobs.next_task().front()));
 }
 
-JobList Intake::start_task() {
+JobList Intake::start_task(Time now) {
+    jobs.suspects.job_started(*jobs.next_task().front(), now);
     if (!config.has_receiver) ++busy_workers_;
     return jobs.start_task();
 }
 
-void Intake::task_finished(
-    const JobList& task, std::optional<std::chrono::nanoseconds> handler_time) {
+void Intake::task_finished(const JobList& task, std::optional<std::chrono::nanoseconds> call_time) {
     if (!config.has_receiver) --busy_workers_;
     for (const auto& job : task) jobs.defer_if_running(*job);
-    if (handler_time) recent.record_run(*handler_time);
+    if (call_time) recent.calls.record(*call_time);
     if (config.drains && has_no_work()) pacer.wake();
 }
 
-void Intake::job_settling(ScheduledJob& job, Time now) noexcept {
-    jobs.job_settling(job);
+void Intake::job_settling(
+    ScheduledJob& job, std::optional<std::chrono::nanoseconds> run_time, Time now) noexcept {
+    jobs.begin_settling(job);
+    jobs.suspects.job_settling(job, now);
+    if (run_time) recent.runs.record(*run_time);
     last_settlement_ = now;
 }
 
@@ -212,6 +229,7 @@ void Intake::job_done(ScheduledJob& job, Feedback feedback, Time now) {
 }
 
 void Intake::release_stale(Time now) {
+    if (jobs.suspects.end_head_start(now)) pacer.wake();
     const std::size_t ready = jobs.ready_tasks();
     jobs.release_stale(now - max_wait_for_worker, now);
     if (jobs.ready_tasks() == ready) return;

@@ -18,12 +18,14 @@ struct Claim {
     std::size_t limit = 1; // of jobs; 0 needs no statement, and lets a drain without workers end
     bool follows_settlement = false; // in the same round trip
     bool is_paced = false;           // see claim::ClaimRequest
-    bool skips_suspects = false;     // because one is running
+    int suspects_above = no_attempt; // see claim::Filter
     bool seeks_suspect = false; // it must start at the head of the queue, where suspects were left
     std::chrono::microseconds max_wait = {}; // not zero: its jobs may wait this long, and no longer
-    admission::Exclusions exclusions = {};   // for the Claimer to fill in
+    std::size_t max_bytes = SIZE_MAX;
+    admission::Exclusions exclusions = {}; // for the Claimer to fill in
 
     // From its beginning, to notice what has changed meanwhile.
+    QueuePacer::WakeEpoch epoch = 0;
     std::size_t jobs_done = 0;
     std::uint32_t restrictions_version = 0;
 };
@@ -121,14 +123,16 @@ public:
     // Tasks
 
     [[nodiscard]] Time next_start() const noexcept;
-    [[nodiscard]] JobList start_task();
-    // `handler_time` is empty if no handler was called.
-    void task_finished(const JobList& task, std::optional<std::chrono::nanoseconds> handler_time);
-    void job_settling(ScheduledJob& job, Time now) noexcept;
+    [[nodiscard]] JobList start_task(Time now);
+    // `call_time` is empty if no handler was called, and `run_time` if the job has not run. See RecentJobs.
+    void task_finished(const JobList& task, std::optional<std::chrono::nanoseconds> call_time);
+    void job_settling(
+        ScheduledJob& job, std::optional<std::chrono::nanoseconds> run_time, Time now) noexcept;
     // Call when a settlement or release has ended.
     void job_done(ScheduledJob& job, Feedback feedback, Time now);
 
-    // Releases the unstarted jobs that have lost their claim, or have waited too long for a worker.
+    // Releases the unstarted jobs that have lost their claim, or have waited too long for a worker. Also ends
+    // a suspect's head start.
     void release_stale(Time now);
     // Call before start_task(). Releases what must not start any more.
     void release_overdue(Time now);
@@ -152,7 +156,7 @@ private:
     [[nodiscard]] std::size_t free_slots() const noexcept;
     [[nodiscard]] std::size_t capacity(std::size_t prefetch) const noexcept;
     [[nodiscard]] std::size_t max_claim() const noexcept;
-    [[nodiscard]] Claim new_claim(std::size_t tasks, std::size_t limit) const noexcept;
+    [[nodiscard]] Claim new_claim(std::size_t tasks, std::size_t limit) noexcept;
     void end_claim(const Claim& claim) noexcept;
 
     admission::Restrictions restrictions_;

@@ -151,6 +151,11 @@ bool Job::expired(Timestamp now) {
     return held_ && held_->ended(now);
 }
 
+bool Job::may_be_taken(Timestamp now) {
+    const std::lock_guard lock(mutex_);
+    return held_ && held_->may_be_taken(now);
+}
+
 void Job::free_connection() noexcept {
     const std::lock_guard lock(mutex_);
     if (held_) held_->free_resources();

@@ -137,6 +137,7 @@ public:
     [[nodiscard]] claim::Cancellation& signal() const noexcept { return *signal_; }
     // Whether the lease has run out, which can go unnoticed if this process was suspended.
     [[nodiscard]] bool expired(Timestamp now);
+    [[nodiscard]] bool may_be_taken(Timestamp now); // see claim::ClaimedJob
     // Closes the connection of a job whose claim is lost, even if its handler is still running.
     void free_connection() noexcept;
     // Frees the payload early, since the job may wait a long time for its commit.

@@ -29,7 +29,9 @@ public:
     void add_batch(JobList jobs, Time now);
     void add_for_release(JobPtr job);
 
-    [[nodiscard]] JobList start_task(); // requires a ready task
+    // These two require a ready task.
+    [[nodiscard]] const JobList& next_task() const noexcept { return ready_.front().jobs; }
+    [[nodiscard]] JobList start_task();
     void defer_if_running(ScheduledJob& job) noexcept;
     void begin_settling(ScheduledJob& job) noexcept { set_state(job, DeliveryPhase::settling); }
     // Removes a settled or released job, which the caller must keep alive.

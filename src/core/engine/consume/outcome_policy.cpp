@@ -170,11 +170,24 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
             decision, "the database rejected the job's last settlement, "
                       "so the job was postponed without being run");
     }
+    if (backs_off_after_crash(job)) return Decision{};
     if (attempt > job.attempt()) job.override_attempt(attempt);
     // This comes last, because the steps above may block, or find the outcome of an earlier run.
     if (job.attachment() != nullptr && job.attachment()->is_overdue())
         return supervisor_.expiry(job);
     return std::nullopt;
+}
+
+// A job that has crashed even as a suspect is probably a culprit. If it came first after each restart, no other job
+// would finish until it is dead. So each process leaves it in its place for its backoff. The wait is kept in memory,
+// so it must be short, and does not apply to programs that may end as soon as they find no job.
+bool OutcomePolicy::backs_off_after_crash(const Job& job) {
+    constexpr std::chrono::microseconds max_wait = std::chrono::seconds(10);
+    if (job.crashes() <= suspect_crashes || options_.inbox || config_.only_job) return false;
+    Backoff backoff = policies_.of(job.content).backoff;
+    backoff.max = std::min(backoff.max, max_wait);
+    return delivery_history_.delay_once(
+        job, backoff.delay(job.crashes(), queue_.timeline.jitter()));
 }
 
 Decision OutcomePolicy::after_attachment_error(const Job& job, const Error& error) {
@@ -244,7 +257,7 @@ bool OutcomePolicy::is_interrupted(const Job& job) const {
 // A lease can run out, and the connection of a lock can close, before another thread reports it.
 bool OutcomePolicy::must_stop(Job& job) const {
     return shutdown_.stop_requested() || job.signal().stop_requested() ||
-           job.expired(queue_.clock.now());
+           job.may_be_taken(queue_.clock.now());
 }
 
 // Ends the handler's steps. Returns the decision that they impose, if any. A job that is released here is still

@@ -54,6 +54,7 @@ private:
     [[nodiscard]] Decision after_postponement(const Job& job, const Postponed& postponed) const;
     [[nodiscard]] Decision after_attachment_error(const Job& job, const Error& error);
     [[nodiscard]] bool has_no_attempt_left(const Job& job, int attempt) const;
+    [[nodiscard]] bool backs_off_after_crash(const Job& job);
     [[nodiscard]] bool is_interrupted(const Job& job) const;
     [[nodiscard]] Decision after_return(const Job& job, Outcome outcome, bool interrupted);
     [[nodiscard]] Decision without_running(const Job& job, Outcome outcome);

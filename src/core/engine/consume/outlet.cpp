@@ -33,12 +33,12 @@ void Outlet::receive(std::size_t max, runtime::Deadline deadline) {
 JobList Outlet::take(std::size_t max, runtime::Time now) {
     const bool is_alone = !intake_.budget.is_shared();
     if (const auto before = std::exchange(taken_at_, {}); before && is_alone)
-        intake_.recent.record_run(now - *before);
+        intake_.recent.calls.record(now - *before);
     JobList jobs;
     for (max = std::min(max, intake_.budget.free_workers()); jobs.size() < max;) {
         intake_.release_overdue(now);
         if (intake_.next_start() > now) break;
-        jobs.push_back(std::move(intake_.start_task().front()));
+        jobs.push_back(std::move(intake_.start_task(now).front()));
     }
     if (jobs.empty()) return jobs;
     taken_at_ = now;

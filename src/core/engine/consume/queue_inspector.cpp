@@ -16,10 +16,20 @@ namespace rowq::detail::consume {
 
 void QueueInspector::inspect(const claim::Filter& filter) {
     if (invalid_ids_reported_ == 0) report_invalid_ids(queue_.inputs(filter));
-    if (has_looked_within(std::chrono::seconds(10))) return;
+    if (!is_due(false)) return;
     checked_at_ = queue_.timeline.now();
     report_unknown_kinds(queue_.inputs(filter));
     report_dead_heads(queue_.inputs(filter));
+}
+
+bool QueueInspector::is_due(bool is_paced) const noexcept {
+    return queue_.timeline.now() - std::chrono::seconds(is_paced ? 60 : 10) >= checked_at_.load();
+}
+
+const sql::Statement& QueueInspector::poll_question(bool is_paced) const noexcept {
+    const auto& plan = queue_.plan.inspection;
+    return plan.due_queues_of_any_kind && is_due(is_paced) ? *plan.due_queues_of_any_kind
+                                                           : plan.due_queues;
 }
 
 bool QueueInspector::is_drained(const claim::Filter& filter) {

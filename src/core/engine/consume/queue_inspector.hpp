@@ -24,9 +24,11 @@ public:
 
     // Looks for due rows with invalid ids, and at most every ten seconds for the others.
     void inspect(const claim::Filter& filter);
-    [[nodiscard]] bool has_looked_within(runtime::Duration time) const noexcept {
-        return queue_.timeline.now() - time < checked_at_.load();
-    }
+    // Whether it is time to look again. Most claims at the pace find nothing, so they are rarely worth that.
+    [[nodiscard]] bool is_due(bool is_paced) const noexcept;
+    // The statement by which a poll asks for due jobs. While a look is due, that includes the jobs without a
+    // handler, because no claim would follow otherwise.
+    [[nodiscard]] const sql::Statement& poll_question(bool is_paced) const noexcept;
     // Whether no job is unfinished, counting delayed jobs and jobs in flight elsewhere. If so, reports
     // all rows that remain for one of these reasons.
     [[nodiscard]] bool is_drained(const claim::Filter& filter);

@@ -42,9 +42,25 @@ void QueuePacer::claim_began() noexcept {
     deadline_ = Time::max();
 }
 
-void QueuePacer::claim_returned(std::size_t jobs, bool full, Time now) noexcept {
+void QueuePacer::forget_full_claims() noexcept {
+    may_have_left_jobs_ = false;
+    max_claims_ = 1;
+    jobs_in_a_row_ = 0;
+}
+
+// A claim that began before the latest wake-up has not seen the jobs that this announced. Another claim may have
+// answered that wake-up already, so what it has found must stand.
+void QueuePacer::claim_returned(std::size_t jobs, bool full, WakeEpoch began, Time now) noexcept {
     failures_ = 0;
-    streak_ = full ? streak_ + jobs : 0;
+    if (full) {
+        may_have_left_jobs_ |= jobs > 0;
+        max_claims_ += jobs;
+        jobs_in_a_row_ += jobs;
+    } else if (began == epoch_) {
+        forget_full_claims();
+    } else {
+        jobs_in_a_row_ = 0;
+    }
     looked_at_ = now;
     has_poll_failed_ = false;
     if (jobs == 0) return;
@@ -55,7 +71,7 @@ void QueuePacer::claim_returned(std::size_t jobs, bool full, Time now) noexcept 
 void QueuePacer::claim_failed(ClaimFailure failure, Time now) noexcept {
     is_woken_ = true;
     if (failure == ClaimFailure::not_sent) return;
-    streak_ = 0;
+    forget_full_claims();
     if (now < retry_at_) return; // concurrent failures count once
     if (failure == ClaimFailure::conflict || failure == ClaimFailure::table_locked) failures_ = 0;
     if (failure == ClaimFailure::read_only)
@@ -115,7 +131,7 @@ std::optional<QueuePacer::Poll> QueuePacer::next_poll(Time now) const noexcept {
 }
 
 void QueuePacer::poll_found_nothing(Time now) noexcept {
-    if (can_await_poll(now)) streak_ = 0;
+    if (can_await_poll(now)) forget_full_claims();
     looked_at_ = now;
     has_poll_failed_ = false;
 }

@@ -56,19 +56,20 @@ public:
 
     // A wake-up after this call leads to another claim, because this one may look too early.
     void claim_began() noexcept;
-    void claim_returned(std::size_t jobs, bool full, Time now) noexcept;
+    // `began` is the epoch() at the beginning of the claim.
+    void claim_returned(std::size_t jobs, bool full, WakeEpoch began, Time now) noexcept;
     void claim_failed(ClaimFailure failure, Time now) noexcept;
     void job_done(Feedback feedback, Time now) noexcept;
 
     // When a claim is due. Time::max() if a wake-up or a poll has to come first.
     [[nodiscard]] Time next_claim() const noexcept;
-    [[nodiscard]] bool expects_jobs() const noexcept { return is_woken_ || streak_ > 0; }
+    [[nodiscard]] bool expects_jobs() const noexcept { return is_woken_ || may_have_left_jobs_; }
     [[nodiscard]] bool is_failing() const noexcept { return failures_ > 0; }
 
-    // How many jobs the latest claims have found, as long as each was full.
-    [[nodiscard]] std::size_t streak() const noexcept { return streak_; }
+    // How many claims of single jobs may be under way at once. Each job that is found makes room for one more.
+    [[nodiscard]] std::size_t max_claims() const noexcept { return max_claims_; }
     // A few full claims are common under steady traffic too, so they are not yet a backlog.
-    [[nodiscard]] bool has_backlog() const noexcept { return streak_ > 12; }
+    [[nodiscard]] bool has_backlog() const noexcept { return jobs_in_a_row_ > 12; }
 
     enum class Notifications : std::uint8_t { arrive, are_paused, are_missing };
     [[nodiscard]] Notifications notifications() const noexcept { return notifications_; }
@@ -93,6 +94,7 @@ public:
     void poll_failed() noexcept { has_poll_failed_ = true; } // it is repeated every second
 
 private:
+    void forget_full_claims() noexcept;
     [[nodiscard]] Duration poll_wait(Time now) const noexcept;
     [[nodiscard]] bool has_traffic(Time now) const noexcept;
     [[nodiscard]] double jitter() noexcept;
@@ -105,8 +107,10 @@ private:
     bool is_woken_ = true;
     WakeEpoch epoch_ = 0;
     bool is_drained_ = false;
-    std::size_t streak_ = 0;
-    Time deadline_ = Time::max(); // see claim_by()
+    bool may_have_left_jobs_ = false; // the latest claim that counts was full
+    std::size_t max_claims_ = 1;
+    std::size_t jobs_in_a_row_ = 0; // of the latest claims, as long as each was full
+    Time deadline_ = Time::max();   // see claim_by()
     Time looked_at_{};
     std::optional<Time> found_jobs_at_;
     bool has_poll_failed_ = false;

@@ -8,16 +8,36 @@
 
 namespace rowq::detail::consume {
 
+// The mean of the first eight durations, and then an exponential moving average.
+class Durations {
+public:
+    void record(std::chrono::nanoseconds time) noexcept {
+        count_ = std::min(count_ + 1, 8);
+        mean_ += (time - mean_) / count_;
+        latest_ = time;
+    }
+
+    [[nodiscard]] std::chrono::nanoseconds latest() const noexcept { return latest_; }
+
+    // How many of them fit into `time`, if `at_once` go on side by side. 0 until one is known.
+    [[nodiscard]] std::size_t fit_into(
+        std::chrono::nanoseconds time, std::size_t at_once) const noexcept {
+        if (count_ == 0) return 0;
+        const auto mean = std::max(mean_, std::chrono::nanoseconds(1));
+        return static_cast<std::size_t>(time * static_cast<std::int64_t>(at_once) / mean);
+    }
+
+private:
+    std::chrono::nanoseconds mean_{0}, latest_{0};
+    int count_ = 0;
+};
+
 // Does no I/O. Not thread safe.
 class RecentJobs {
 public:
-    static constexpr std::size_t max_claim_bytes = 64U << 20U;
-
-    // Keeps the mean of the first eight runs, and then an exponential moving average.
-    void record_run(std::chrono::nanoseconds time) noexcept {
-        runs_ = std::min(runs_ + 1, 8);
-        mean_run_time_ += (time - mean_run_time_) / runs_;
-    }
+    Durations runs; // of each job, from its start to its outcome
+    // Until a worker or a receiver's caller is ready for another job. That is sooner if it passes its jobs on.
+    Durations calls;
 
     // `bytes` is the total size of the rows. The estimate of a row's size rises at once, but falls by at most
     // half per claim.
@@ -29,16 +49,8 @@ public:
 
     // Call when prefetched jobs have waited too long, because the estimates were wrong.
     void forget() noexcept {
-        runs_ = 0;
+        runs = calls = {};
         max_claim_ = first_claim;
-    }
-
-    // How many jobs these workers get through in this time. 0 until one has ended.
-    [[nodiscard]] std::size_t runs_in(
-        std::chrono::nanoseconds time, std::size_t workers) const noexcept {
-        if (runs_ == 0) return 0;
-        const auto mean = std::max(mean_run_time_, std::chrono::nanoseconds(1));
-        return static_cast<std::size_t>(time * static_cast<std::int64_t>(workers) / mean);
     }
 
     [[nodiscard]] std::size_t jobs_that_fit(std::size_t bytes) const noexcept {
@@ -53,8 +65,6 @@ public:
 private:
     static constexpr std::size_t first_claim = 16;
 
-    std::chrono::nanoseconds mean_run_time_{0};
-    int runs_ = 0;
     std::size_t row_bytes_ = 1;
     std::size_t max_claim_ = first_claim;
 };

@@ -53,6 +53,12 @@ void RedeliveryBackoff::quarantine(const Id& id, Time now) {
     exclude(id, Exclusion::delayed, now + Backoff{250ms, 1min}.delay(history(id, now).returns));
 }
 
+bool RedeliveryBackoff::delay_once(const Id& id, int attempt, Time until, Time now) {
+    if (std::exchange(history(id, now).delayed_attempt, attempt) == attempt) return false;
+    delay(id, until);
+    return true;
+}
+
 void RedeliveryBackoff::skip(const Id& id, Time until) { exclude(id, Exclusion::skipped, until); }
 
 void RedeliveryBackoff::forget(const Id& id) {

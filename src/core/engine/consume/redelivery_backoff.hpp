@@ -63,6 +63,9 @@ public:
     // Makes claims skip a job until `until`, unless they skip it already.
     void delay(const Id& id, Time until) { exclude(id, Exclusion::delayed, until); }
 
+    // Like delay(), but only once for each attempt. Returns whether it has delayed the job.
+    bool delay_once(const Id& id, int attempt, Time until, Time now);
+
     // Treats a job as absent until `until`: it does not block its FIFO group.
     void skip(const Id& id, Time until);
 
@@ -93,6 +96,7 @@ private:
         int returns = 0;
         int conflicts = 0;
         int min_attempt = 0;
+        int delayed_attempt = 0;
         std::size_t fingerprint = 0;
         bool rejected = false;
         std::optional<Timestamp> due_at;

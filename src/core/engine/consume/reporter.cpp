@@ -38,8 +38,7 @@ void Reporter::report(BrokerEvent event, const Job* job) const {
     if (event.type == BrokerEvent::Type::started && job != nullptr && job->is_suspect())
         warn(
             fmt::format(
-                "job {} came back from an expired lease with few attempts left, so this process starts "
-                "no other such job beside it",
+                "job {} may have crashed a process, so this one starts such jobs one at a time",
                 rowq::to_string(job->id())),
             job);
 }

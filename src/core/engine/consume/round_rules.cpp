@@ -40,9 +40,14 @@ std::size_t RoundRules::prefetch() const noexcept {
     const bool is_shared = intake_.budget.is_shared();
     const std::size_t workers =
         intake_.config.has_receiver && !is_shared ? intake_.callers.taken : intake_.config.workers;
+    // A job keeps the next one waiting until its outcome, unless max_in_flight has room for both. That also
+    // bounds the prefetch. In a pool, the calls of a receiver say more about the other members.
+    const bool passes_jobs_on =
+        intake_.config.max_in_flight && !(intake_.config.has_receiver && is_shared);
+    const Durations& durations = passes_jobs_on ? intake_.recent.calls : intake_.recent.runs;
     const auto starts_in = [&](std::chrono::microseconds time) {
         if (restrictions.max_wait) time = std::min(time, *restrictions.max_wait / 2);
-        return intake_.recent.runs_in(time, workers);
+        return durations.fit_into(time, workers);
     };
     if (!intake_.pacer.has_backlog())
         return is_shared ? 0 : std::min(starts_in(no_delay), max_prefetch());
@@ -66,6 +71,13 @@ std::size_t RoundRules::claim_size(Time now) const noexcept {
     return intake_.claimable(prefetch());
 }
 
+// Under steady traffic, a claim often fills all free workers. Each would then claim a single job when it is done,
+// so they leave it to the next poll. A worker whose job was short would spend most of its time waiting for polls.
+bool RoundRules::leaves_jobs_to_poll() const noexcept {
+    const bool is_mostly_free = intake_.budget.running() <= intake_.budget.usable() / 4;
+    return !is_mostly_free && intake_.recent.runs.latest() > QueuePacer::pace / 4;
+}
+
 RoundRules::Time RoundRules::claim_due(Time now) const noexcept {
     if (intake_.claims() > 0) return Time::max();
     if (intake_.next_claim() > now) return intake_.next_claim();
@@ -73,10 +85,7 @@ RoundRules::Time RoundRules::claim_due(Time now) const noexcept {
     const std::size_t size = claim_size(now);
     if (size == 0) return Time::max();
 
-    // Under steady traffic, a claim often fills all free workers. Each would then claim a single job when it is done,
-    // so they leave it to the next poll.
-    const bool is_mostly_free = intake_.budget.running() <= intake_.budget.usable() / 4;
-    if (intake_.share().can_await_poll) return is_mostly_free ? now : Time::max();
+    if (intake_.share().can_await_poll) return leaves_jobs_to_poll() ? Time::max() : now;
 
     const bool runs_low = room() >= -static_cast<std::int64_t>(prefetch() / 4);
     return runs_low || size >= worth_a_transaction ? now : Time::max();
@@ -91,7 +100,8 @@ RoundRules::Time RoundRules::acks_due(std::size_t count, Time since, Time now) c
     const Time deadline = since + max_ack_wait;
     const bool claim_comes = intake_.next_claim() <= deadline;
     const bool poll_comes = shares_transactions_ && intake_.pacer.is_paced(now);
-    const bool ack_comes = intake_.recent.runs_in(max_ack_wait, intake_.jobs.started_count()) > 0;
+    const bool ack_comes =
+        intake_.recent.runs.fit_into(max_ack_wait, intake_.jobs.started_count()) > 0;
     return claim_comes || poll_comes || ack_comes ? deadline : now;
 }
 

@@ -33,6 +33,7 @@ public:
 private:
     [[nodiscard]] std::size_t max_prefetch() const noexcept;
     [[nodiscard]] std::int64_t room() const noexcept;
+    [[nodiscard]] bool leaves_jobs_to_poll() const noexcept;
 
     const Intake& intake_;
     const std::size_t max_prefetch_;

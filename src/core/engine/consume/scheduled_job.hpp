@@ -7,6 +7,7 @@
 
 #include <rowq/detail/delivery_state.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -32,6 +33,7 @@ public:
         : row_(row),
           spare_attempts_(
               max_attempts == AttemptLimits::unlimited ? max_attempts : max_attempts - row.attempt),
+          crashes_(row.lease_expired ? std::max(row.attempt - 1, 1) : 0),
           follows_(follows) {}
     virtual ~ScheduledJob() = default;
     ScheduledJob(const ScheduledJob&) = delete;
@@ -43,10 +45,16 @@ public:
     [[nodiscard]] bool lease_expired() const noexcept { return row_.lease_expired; }
     // Whether a crash would make the job dead.
     [[nodiscard]] bool is_last_attempt() const noexcept { return spare_attempts_ == 0; }
-    // See SuspectSlot. A job beyond its limit is none: it dies without running, unless a step has renewed
+    [[nodiscard]] bool has_few_attempts() const noexcept {
+        return spare_attempts_ < suspect_attempts;
+    }
+    // How many of its attempts may have ended in a crash. 0 unless the latest one may have.
+    [[nodiscard]] int crashes() const noexcept { return crashes_; }
+    void set_crashes(int crashes) noexcept { crashes_ = crashes; } // before the job is shared
+    // See Suspects. A job beyond its limit is none: it dies without running, unless a step has renewed
     // its attempts.
     [[nodiscard]] bool is_suspect() const noexcept {
-        return lease_expired() && spare_attempts_ >= 0 && spare_attempts_ < suspect_attempts;
+        return spare_attempts_ >= 0 && crashes_ >= (has_few_attempts() ? 1 : suspect_crashes);
     }
     // Whether it may run only after the previous job of its claim, in the same batch.
     [[nodiscard]] bool follows() const noexcept { return follows_; }
@@ -61,6 +69,7 @@ private:
 
     const Content& row_;
     int spare_attempts_; // after this one
+    int crashes_;
     bool follows_;
     DeliveryPhase state_ = DeliveryPhase::blocked;
     std::uint64_t sequence_ = 0; // position in claim order

@@ -56,7 +56,7 @@ SessionConsumer::Time SessionConsumer::next_work(Time now) const noexcept {
 
 // Each job that is found makes room for two claims: one in place of its own, and one more.
 SessionConsumer::Time SessionConsumer::next_claim(const Intake& intake, Time now) noexcept {
-    if (intake.claims() > intake.pacer.streak()) return Time::max();
+    if (intake.claims() >= intake.pacer.max_claims()) return Time::max();
     if (intake.next_claim() > now) return intake.next_claim();
     return intake.claimable(0) > 0 || intake.drains_without_workers() ? now : Time::max();
 }

@@ -43,7 +43,7 @@ std::optional<Wakeups::Poll> Wakeups::next_poll() const {
     if (intake_.claims() > 0 || intake_.is_stopping() || admission_.paused()) return std::nullopt;
     const auto poll = intake_.pacer.next_poll(queue_.timeline.now());
     if (!poll) return std::nullopt;
-    return Poll{*poll, polls_by_claim_()};
+    return Poll{*poll, question_()};
 }
 
 void Wakeups::answer(std::span<const Answer> answers) {

@@ -16,16 +16,17 @@ namespace rowq::detail::consume {
 // Thread safe. Nothing here waits for the database.
 class Wakeups {
 public:
-    // All references must outlive this object. `polls_by_claim` is called with the mutex; see Poll::needs_claim.
+    // All references must outlive this object. `question` is called with the mutex; see Poll::question.
     Wakeups(
         const SharedIntake& shared, const claim::Queue& queue, admission::Admission& admission,
-        ClaimErrors& errors, const DeliveryHistory& history, std::function<bool()> polls_by_claim)
+        ClaimErrors& errors, const DeliveryHistory& history,
+        std::function<const sql::Statement*()> question)
         : shared_(shared),
           queue_(queue),
           admission_(admission),
           errors_(errors),
           history_(history),
-          polls_by_claim_(std::move(polls_by_claim)) {}
+          question_(std::move(question)) {}
 
     // Triggers a claim.
     void wake();
@@ -41,7 +42,7 @@ public:
     void set_process_rate(double jobs_per_second);
 
     struct Poll : QueuePacer::Poll {
-        bool needs_claim; // a claim must take the place of the question whether jobs are due
+        const sql::Statement* question; // whether jobs are due; null: a claim must take its place
     };
     // Answer it with answer() or poll_failed().
     [[nodiscard]] std::optional<Poll> next_poll() const;
@@ -65,7 +66,7 @@ private:
     admission::Admission& admission_;
     ClaimErrors& errors_;
     const DeliveryHistory& history_;
-    const std::function<bool()> polls_by_claim_;
+    const std::function<const sql::Statement*()> question_;
     bool expects_job_ = false; // since wake(); guarded by the mutex
 };
 

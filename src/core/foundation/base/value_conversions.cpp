@@ -185,13 +185,6 @@ TimestampText timestamp_text(Timestamp instant) {
     return text;
 }
 
-std::size_t size_of(const Value& value) noexcept {
-    std::size_t size = sizeof value;
-    if (const auto* text = std::get_if<std::string>(&value)) size += text->size();
-    if (const auto* bytes = std::get_if<Bytes>(&value)) size += bytes->size();
-    return size;
-}
-
 // As in SQLite's own functions, a stored time may lack its seconds, or its whole time of day.
 std::optional<Timestamp> as_timestamp(const Value& value) {
     if (const auto* instant = std::get_if<Timestamp>(&value)) return *instant;

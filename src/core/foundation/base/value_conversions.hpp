@@ -39,7 +39,11 @@ template <class Number>
 }
 
 // The approximate memory use of a value, in bytes.
-[[nodiscard]] std::size_t size_of(const Value& value) noexcept;
+[[nodiscard]] inline std::size_t size_of(const Value& value) noexcept {
+    if (const auto* text = std::get_if<std::string>(&value)) return sizeof value + text->size();
+    if (const auto* bytes = std::get_if<Bytes>(&value)) return sizeof value + bytes->size();
+    return sizeof value;
+}
 
 // The as_*() functions return empty if the value is NULL or cannot be converted without loss.
 [[nodiscard]] std::optional<Timestamp> as_timestamp(const Value& value);

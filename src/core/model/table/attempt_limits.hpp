@@ -1,6 +1,7 @@
 // The max_attempts of each kind of job in a subscription.
 #pragma once
 
+#include <algorithm>
 #include <limits>
 #include <map>
 #include <optional>
@@ -39,7 +40,21 @@ struct AttemptLimits {
     [[nodiscard]] bool any() const { return highest() > 0; }
 };
 
-// A job with an expired lease is a suspect on this many of its last attempts; see consume::SuspectSlot.
-inline constexpr int suspect_attempts = 2;
+// No attempt has a higher number.
+inline constexpr int no_attempt = std::numeric_limits<int>::max();
+
+// A job that comes back from a crash is a suspect after this many crashes, and on this many of its last attempts.
+// See consume::Suspects.
+inline constexpr int suspect_crashes = 2, suspect_attempts = 2;
+// After this many, no other suspect starts beside it. Each of two culprits, and the job itself, can cause as many
+// crashes before that, which together must leave the job some of the default 25 attempts.
+inline constexpr int crashes_to_run_alone = 7;
+// Under advisory locks, a crash leaves no mark. Unless the history knows better, a job that has used this many
+// attempts is taken to have crashed in all of them.
+inline constexpr int unmarked_crashes = 10;
+
+[[nodiscard]] constexpr int first_suspect_attempt(int limit) noexcept {
+    return std::min(suspect_crashes + 1, limit - suspect_attempts + 1);
+}
 
 } // namespace rowq::detail

@@ -171,6 +171,7 @@ public:
     // The only kinds that claims take; empty: all. Unlike the jobs that condition() leaves out,
     // those of other kinds keep their places in FIFO groups.
     [[nodiscard]] const std::vector<std::string>& claimed_kinds() const noexcept { return kinds_; }
+    void claim_any_kind() noexcept { kinds_.clear(); }
     void claim_kinds(std::vector<std::string> kinds) { kinds_ = std::move(kinds); }
     // Likewise, the only job that claims take, whatever its due time.
     [[nodiscard]] const std::optional<Id>& only_job() const noexcept { return only_job_; }
@@ -271,10 +272,9 @@ public:
     // The queue to which rows with a NULL queue belong. Empty if they belong to none.
     [[nodiscard]] const std::string& null_queue() const noexcept { return null_queue_; }
 
-    // Whether a claim can see that a job's previous lease expired, which suggests a crash. FIFO
-    // claims cannot, because they clear expired leases first.
+    // Whether a claim can see that a job's previous lease expired, which suggests a crash.
     [[nodiscard]] bool has_crash_marker() const noexcept {
-        return strategy() == ClaimStrategy::lease && has(Role::attempt) && !fifo();
+        return strategy() == ClaimStrategy::lease && has(Role::attempt);
     }
 
     // True if the table is in a distributed schema of Citus, whose node may not be the server that rowq

@@ -202,9 +202,8 @@ public:
     // other writers, because waiting for them would deadlock.
     virtual void check_may_wait() const {}
 
-    // True if a transaction from open_transaction() in this process blocks all other writers, or
-    // did so within the given time.
-    [[nodiscard]] virtual bool held_write_lock_within(std::chrono::milliseconds) { return false; }
+    // True if a transaction from open_transaction() in this process blocks all other writers.
+    [[nodiscard]] virtual bool handler_holds_write_lock() { return false; }
 
     // Validates statements by preparing them on any connection. Throws `schema`.
     virtual void prepare(std::span<const Query> queries) = 0;

@@ -53,6 +53,8 @@ struct Call {
     bool takes_named_locks = false;
     // The user wrote the statement: it may use $1 on every database, and gets column names.
     bool from_user = false;
+    // SQLite only: a query ends after the row with which its values reach this size_of().
+    std::size_t max_bytes = SIZE_MAX;
 };
 
 // `query` must outlive the call.

@@ -23,6 +23,10 @@ namespace {
 
 Value to_value(const Id& id) { return id.to_value(); }
 
+constexpr Timestamp start_of_year(int year) {
+    return std::chrono::sys_days(std::chrono::year(year) / 1 / 1);
+}
+
 Value list_or_null(const std::string& list) { return list.empty() ? Value{} : Value{list}; }
 
 // `written` counts the elements of `row->values` that are already bound.
@@ -48,7 +52,11 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::queue: return inputs.queue;
     case sql::Parameter::subscription_queue: return inputs.subscription_queue;
     case sql::Parameter::now: return inputs.now;
-    case sql::Parameter::skips_suspects: return std::int64_t{inputs.skips_suspects ? 1 : 0};
+    case sql::Parameter::suspects_above: return std::int64_t{inputs.suspects_above};
+    case sql::Parameter::crash_mark: return start_of_year(1980);
+    case sql::Parameter::first_lease: return start_of_year(1990);
+    case sql::Parameter::max_bytes:
+        return static_cast<std::int64_t>(std::min<std::uint64_t>(inputs.max_bytes, INT64_MAX));
     case sql::Parameter::released_lease:
         return inputs.released_lease ? *inputs.released_lease : Value{};
     case sql::Parameter::lease_cutoff:
@@ -128,6 +136,9 @@ void read_output(
     case sql::Output::attempt: row.content.attempt = read_attempt(value); break;
     case sql::Output::lease_expired:
         row.content.lease_expired = !std::holds_alternative<Null>(value);
+        break;
+    case sql::Output::size:
+        row.bytes += static_cast<std::size_t>(as_integer(value).value_or(0));
         break;
     case sql::Output::token: row.token = statement.token_encoding.decode(value); break;
     case sql::Output::incarnation: row.content.incarnation = as_text(value).value_or(""); break;
@@ -227,8 +238,11 @@ std::optional<Id> decode_id(const sql::Statement& statement, const Value& value)
 // Fills the row in place, because moving one costs about 300 instructions.
 static void read_into(
     ClaimedRow& claimed, const sql::Statement& statement, db::Result& result, std::size_t row) {
-    for (std::size_t i = 0; i < statement.outputs.size(); ++i)
-        read_output(claimed, statement.outputs[i], result.at(row, i), statement);
+    for (std::size_t i = 0; i < statement.outputs.size(); ++i) {
+        Value& value = result.at(row, i);
+        claimed.bytes += size_of(value);
+        read_output(claimed, statement.outputs[i], value, statement);
+    }
     if (!statement.json_columns) return;
     const auto& outputs = statement.outputs;
     const auto first = static_cast<std::size_t>(
@@ -241,6 +255,12 @@ ClaimedRow read_claimed(const sql::Statement& statement, db::Result& result, std
     ClaimedRow claimed;
     read_into(claimed, statement, result, row);
     return claimed;
+}
+
+std::size_t bytes_of(std::span<const ClaimedRow> rows) noexcept {
+    std::size_t bytes = 0;
+    for (const auto& row : rows) bytes += row.bytes;
+    return bytes;
 }
 
 void append_claimed(

@@ -80,7 +80,8 @@ struct Inputs {
     std::string held_fifo_groups = {};
     std::string chosen_ids = {};
     std::shared_ptr<const ExcludedIds> excluded = {}; // null: none
-    bool skips_suspects = false;
+    int suspects_above = no_attempt;
+    std::size_t max_bytes = SIZE_MAX;
     std::optional<Timestamp> released_lease = {};
     const Failure* failure = nullptr;
     const NewRow* row = nullptr;      // inserts only
@@ -117,6 +118,7 @@ struct ClaimedRow {
     bool has_id = false; // false if the id is NULL or undecodable
     std::optional<Timestamp> token;
     std::optional<Value> lock; // empty if no advisory lock was taken
+    std::size_t bytes = 0;     // of all its values, and Output::size
     std::int64_t seen = 0;
     std::string awaited;
     std::string key;
@@ -127,6 +129,8 @@ struct ClaimedRow {
 
 [[nodiscard]] ClaimedRow read_claimed(
     const sql::Statement& statement, db::Result& result, std::size_t row);
+
+[[nodiscard]] std::size_t bytes_of(std::span<const ClaimedRow> rows) noexcept;
 
 // Decodes all rows of `result` and appends them to `rows`.
 void append_claimed(

@@ -49,7 +49,10 @@ enum class Parameter : std::uint8_t {
     cursor_order,
     cursor_id,
     lease_cutoff,   // leases that end at or before this instant may be taken over
-    skips_suspects, // integer: 1 if a claim must leave out the suspects, otherwise 0
+    suspects_above, // integer: a claim leaves out the suspects whose attempt is higher
+    crash_mark,     // what replaces an expired lease in a FIFO group; see end_expired_lease()
+    first_lease,    // later than that mark, and earlier than any lease
+    max_bytes,      // integer: a claim takes no further job once it has this much data
     released_lease, // what a release leaves in locked_until: NULL, or a time in the past
     status,         // the status of a new job
     worker,         // text: this process, as "host:pid"
@@ -84,6 +87,7 @@ enum class Output : std::uint8_t {
     order,         // the value of TableSpec::order_role(), unless that is the id
     version,       // text: PostgreSQL's ctid, valid until the row is updated
     lease_expired, // NULL unless the row had an expired lease
+    size,          // integer: the bytes of the job's data, if a later statement reads it
     due_at,
     created_at,  // stands in for a due_at that is missing or NULL; follows it
     json_column, // consecutive: JsonColumns::headers, then JsonColumns::row

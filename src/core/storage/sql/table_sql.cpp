@@ -136,6 +136,11 @@ ResultColumn TableSql::lease_expired() const {
         Output::lease_expired};
 }
 
+ResultColumns TableSql::with_crash_marker(ResultColumns columns) const {
+    if (table.has_crash_marker()) columns.push_back(lease_expired());
+    return columns;
+}
+
 std::string TableSql::lock_key() const {
     std::vector<std::string> parts;
     for (const auto& part : table.lock_key()) {
@@ -212,6 +217,21 @@ ResultColumns TableSql::job_columns(bool counted, bool with_token) const {
             columns.push_back({readable(each), Output::data});
     }
     return columns;
+}
+
+std::vector<std::string> TableSql::data_columns() const {
+    std::vector<std::string> names;
+    if (has(Role::headers)) names.push_back(table.column(Role::headers));
+    if (const auto& json = table.json_columns()) {
+        for (const auto& each : json->headers) names.push_back(each.name);
+        for (const auto& each : json->row) names.push_back(each.name);
+    }
+    if (table.row_json()) return names;
+    if (has(Role::payload))
+        names.push_back(table.column(Role::payload));
+    else
+        for (const auto& each : table.row_columns()) names.emplace_back(each);
+    return names;
 }
 
 ResultColumn TableSql::group_column() const {

@@ -125,9 +125,13 @@ struct TableSql {
     // partition key, JSON columns, then the payload or data columns. If the attempt was already `counted`, the
     // result subtracts it again.
     [[nodiscard]] ResultColumns job_columns(bool counted = false, bool with_token = false) const;
+    // The names of the columns whose values make up the size of a job.
+    [[nodiscard]] std::vector<std::string> data_columns() const;
     // Adds the sort columns other than the id, so that a later claim can resume after the row.
     [[nodiscard]] ResultColumns with_sort_key(ResultColumns columns) const;
     [[nodiscard]] ResultColumn lease_expired() const;
+    // Adds that column, if TableSpec::has_crash_marker().
+    [[nodiscard]] ResultColumns with_crash_marker(ResultColumns columns) const;
     // The result column that identifies a row's FIFO group, for claims across all groups.
     [[nodiscard]] ResultColumn group_column() const;
 

@@ -1,5 +1,6 @@
 #include "features/workflow/sql/steps.hpp"
 
+#include "core/storage/sql/claims/predicates.hpp"
 #include "features/workflow/sql/fragments.hpp"
 
 #include <fmt/format.h>
@@ -22,7 +23,7 @@ static Sql where_job_may_go_on(
         condition = "NOT EXISTS (SELECT 1 FROM " + w.control().qualified(cancel_requests_table) +
                     where({w.table_key(), "job_id = " + Sql::value(rowq::to_string(job))}) + ")";
     if (w.table().uses(ClaimStrategy::lease)) {
-        Sql is_held = w.table().column(Role::locked_until) + " IS NOT NULL";
+        Sql is_held = has_lease(w.table());
         if (w.table().has(Role::attempt))
             is_held << " AND " << w.table().attempt_number()
                     << " - 1 <= " << Sql::value(std::int64_t{attempt});

@@ -33,9 +33,9 @@ public:
             bad_hosts_.insert(fact_of(finding.evidence, "host"));
             exam_.add_example(std::move(finding));
         }
-        const auto crashes = with_outcome(crashed);
-        report(rules_.judge_crashes(crashes));
-        check_jobs(crashes);
+        crashes_ = with_outcome(crashed);
+        report(rules_.judge_crashes(crashes_));
+        check_jobs(crashes_);
         for (const auto outcome : {interrupted, snoozed}) check_jobs(with_outcome(outcome));
         for (const auto outcome : {dead, expired}) check_endings(with_outcome(outcome));
         for (const auto outcome : {failed, dead}) check_kinds(with_outcome(outcome));
@@ -90,7 +90,8 @@ private:
         jobs.resize(std::min(jobs.size(), jobs_per_outcome));
         for (const auto& job : jobs) {
             const auto runs = read({.job = job});
-            if (const auto finding = rules_.judge_job(runs); finding && still_matters(runs.front()))
+            if (const auto finding = rules_.judge_job(runs, crashes_);
+                finding && still_matters(runs.front()))
                 report(finding);
         }
     }
@@ -173,6 +174,7 @@ private:
     const RunRules rules_{tables_.target().now, exam_.options()};
     const Timestamp since_ = rules_.now - std::chrono::days(1);
     const runtime::Deadline deadline_ = runtime::Deadline::after(max_time);
+    Runs crashes_;
     std::map<Id, Timestamp> handled_at_;                  // see is_handled()
     std::set<std::string> bad_hosts_;                     // their runs say nothing about a kind
     std::set<std::pair<std::string, std::string>> kinds_; // with their queues

@@ -393,7 +393,8 @@ private:
     // For tables without a history.
     // Such a job is hardly ever due, and each new process reports no failure.
     void check_crash_loops() {
-        constexpr std::int64_t few_attempts = 3;
+        // By this attempt, a healthy job runs beside no other suspect.
+        constexpr std::int64_t few_attempts = unmarked_crashes + 1;
         if (!live().available || !tables_->target().table.records_failures()) return;
         for (const auto& job : some_jobs({.state = JobState::running}, 100)) {
             if (job.attempt <= few_attempts || job.last_error ||

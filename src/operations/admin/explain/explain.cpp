@@ -624,6 +624,10 @@ void FactGatherer::read_past_runs(const Target& target) {
     auto page = sample_history(target, {.job = facts_.id}, runs_per_subject);
     facts_.runs = std::move(page.runs);
     facts_.history_since = page.oldest;
+    constexpr std::size_t max_crashes = 1'000;
+    if (std::ranges::count(facts_.runs, RunOutcome::crashed, &RunRecord::outcome) > 0)
+        facts_.crashes =
+            sample_history(target, {.outcomes = {RunOutcome::crashed}}, max_crashes).runs;
     if (facts_.job && !facts_.runs.empty() && is_failure(facts_.runs.front().outcome))
         read_runs_of_queue(target);
 }

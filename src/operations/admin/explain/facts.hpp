@@ -91,6 +91,7 @@ struct JobFacts {
     // The history, if there is one.
     Runs runs = {};
     Runs runs_of_queue = {}; // the recent ones; read only if the job has failed or is overtaken
+    Runs crashes = {};       // the table's latest; read only if the job has had one
     std::optional<Timestamp> history_since = {};
 
     // The job's workflow.

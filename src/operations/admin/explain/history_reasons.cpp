@@ -80,7 +80,7 @@ void add_past_runs(const Situation& at, Reasons& reasons) {
     if (runs.empty() || !at.facts.job || at.job().state == JobState::done) return;
     const RunRules rules{at.facts.now, at.facts.patience};
     Reasons patterns;
-    if (auto loop = rules.judge_job(runs)) {
+    if (auto loop = rules.judge_job(runs, at.facts.crashes)) {
         patterns.push_back(as_reason(std::move(*loop)));
     } else if (runs.front().outcome == RunOutcome::crashed) {
         reasons.push_back(

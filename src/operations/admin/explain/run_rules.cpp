@@ -1,5 +1,6 @@
 #include "operations/admin/explain/run_rules.hpp"
 
+#include "core/model/table/attempt_limits.hpp"
 #include "operations/admin/explain/situation.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -226,7 +227,25 @@ std::optional<Finding> RunRules::judge_crashes(const Runs& runs) const {
         "look for out-of-memory kills and failed liveness probes on those hosts"};
 }
 
-std::optional<Finding> RunRules::judge_job(const Runs& runs) const {
+// A long job shares the crashes of a culprit until its head start is long enough; see consume::Suspects. So a job
+// is blamed only for crashes that other jobs do not explain.
+static bool causes_crashes(const RunRefs& own, const Runs& all_crashes) {
+    if (own.size() < repeated_crashes) return false;
+    if (own.size() >= crashes_to_run_alone + 2) return true;
+    // No heartbeat has seen it run, and two culprits can hit a short job four times.
+    if (own.size() > 2 * suspect_crashes && own[0]->worker.empty() && own[1]->worker.empty())
+        return true;
+    std::map<Id, std::size_t> others;
+    for (const auto& crash : all_crashes) {
+        // The same crash is recorded for each job when that is claimed again, so the other may be one behind.
+        const bool is_since = crash.ended_at > own.back()->ended_at - problem_memory;
+        if (is_since && crash.job != own[0]->job && ++others[crash.job] + 1 >= own.size())
+            return false;
+    }
+    return true;
+}
+
+std::optional<Finding> RunRules::judge_job(const Runs& runs, const Runs& all_crashes) const {
     using enum RunOutcome;
     std::map<RunOutcome, RunRefs> by_outcome;
     for (const auto& run : runs) {
@@ -254,7 +273,8 @@ std::optional<Finding> RunRules::judge_job(const Runs& runs) const {
     // A job that has died cannot crash a third time, and ran beside no other suspect on its last attempt.
     const bool is_dead = by_outcome.contains(dead);
     const bool died_of_crash = is_dead && !by_outcome[dead].front()->run_time;
-    if (by_outcome[crashed].size() >= (died_of_crash ? 2 : repeated_crashes))
+    if (died_of_crash ? by_outcome[crashed].size() >= 2
+                      : causes_crashes(by_outcome[crashed], all_crashes))
         return loop(
             "crash_loop", crashed,
             "the processes that take this job keep dying, so it probably crashes them",

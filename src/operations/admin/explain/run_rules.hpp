@@ -48,8 +48,9 @@ struct RunRules {
     [[nodiscard]] std::vector<Finding> judge_hosts(const Runs& runs) const;
     // Finds processes that have died one after another, whichever jobs they ran.
     [[nodiscard]] std::optional<Finding> judge_crashes(const Runs& runs) const;
-    // Finds that one job keeps crashing, being interrupted or snoozing.
-    [[nodiscard]] std::optional<Finding> judge_job(const Runs& runs) const;
+    // Finds that one job keeps crashing, being interrupted or snoozing. `all_crashes` are the table's latest.
+    [[nodiscard]] std::optional<Finding> judge_job(
+        const Runs& runs, const Runs& all_crashes = {}) const;
 
     // These find that too many jobs are dead or expired. The caller adds whose jobs they are.
     [[nodiscard]] std::optional<Finding> judge_endings(const Runs& runs) const;

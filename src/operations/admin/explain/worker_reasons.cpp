@@ -290,8 +290,8 @@ void add_running_suspects(const Situation& at, Reasons& reasons) {
     if (problem == nullptr || at.job().attempt.value_or(1) == 1) return;
     reasons.push_back(
         {problem->code,
-         "Each of its worker processes runs a suspect: a job that came back from an expired lease on one of "
-         "its last two attempts. If this job is one too, it waits until another has ended.",
+         "Each of its worker processes runs a suspect: a job that may have crashed a process. "
+         "If this job is one too, it waits for its turn.",
          "Start more processes. If a suspect hangs, cancel it.",
          {{"worker", problem->worker}}});
 }

@@ -82,8 +82,7 @@ private:
         db::Result& page, std::size_t& row, ScanLimits limits, ClaimResult& claimed,
         LockedCandidates& held);
     [[nodiscard]] TrackedLock try_lock(const ClaimedRow& candidate, bool& blocked);
-    void collect_due(
-        LockedCandidates& held, SmallVector<std::unique_ptr<ClaimedJob>, 1>& rows) const;
+    void collect_due(LockedCandidates& held, ClaimResult& claimed) const;
     void claim_locked(const Filter& filter, std::span<LockedCandidate> held);
     void claim_together(const Filter& filter, std::span<LockedCandidate> held);
     void recheck(const Filter& filter, std::span<LockedCandidate> held, const RunCall& run) const;
@@ -180,12 +179,16 @@ void FileLockClaims::claim_from(
             const auto reached = queue_.timeline.now();
             LockedCandidates held;
             auto last = lock_page(page, row, {n, skipped, unclaimable}, claimed, held);
-            claim_locked(scan.filter(), held);
+            claim_locked(scan.filter().after(claimed.bytes), held);
+            std::size_t bytes = claimed.bytes;
             for (const auto& candidate : held) {
                 if (candidate.unclaimable) unclaimable.insert(candidate.row.content.id);
+                if (candidate.due && (bytes += candidate.row.bytes) >= scan.filter().max_bytes)
+                    last = position_of(candidate.row); // the later ones were not read
             }
-            collect_due(held, claimed.rows);
-            claimed.full = claimed.rows.size() == n || skipped >= max_skipped_rows;
+            collect_due(held, claimed);
+            claimed.full = claimed.rows.size() == n || skipped >= max_skipped_rows ||
+                           claimed.bytes >= scan.filter().max_bytes;
             if (claimed.full) return scan.finish(std::move(last), true, reached);
         }
         // Restart if a skipped key was released: its next job precedes the rest of this scan.
@@ -202,7 +205,7 @@ void FileLockClaims::claim_heads(const ClaimRequest& request, ClaimResult& claim
     const auto& filter = request.filter;
     RoundRobinCursor::Pass pass(
         *fifo_group_cursor_, filter, [&](auto calls) { return queue_.database.read(calls); });
-    while (claimed.rows.size() < n && !stop.stop_requested()) {
+    while (claimed.rows.size() < n && claimed.bytes < filter.max_bytes && !stop.stop_requested()) {
         const auto groups = pass.next(n - claimed.rows.size());
         if (groups.empty()) return;
         LockedCandidates held;
@@ -215,8 +218,8 @@ void FileLockClaims::claim_heads(const ClaimRequest& request, ClaimResult& claim
             auto lock = try_lock(candidate, claimed.blocked);
             if (lock.file) held.push_back({std::move(candidate), std::move(lock)});
         }
-        claim_locked(filter, held);
-        collect_due(held, claimed.rows);
+        claim_locked(filter.after(claimed.bytes), held);
+        collect_due(held, claimed);
         pass.save_position();
     }
     claimed.full = true;
@@ -249,12 +252,12 @@ Position FileLockClaims::lock_page(
     return position_of(last_is_held ? held.back().row : last);
 }
 
-void FileLockClaims::collect_due(
-    LockedCandidates& held, SmallVector<std::unique_ptr<ClaimedJob>, 1>& rows) const {
+void FileLockClaims::collect_due(LockedCandidates& held, ClaimResult& claimed) const {
     for (auto& [row, lock, due, unclaimable] : held) {
         if (!due) continue;
         if (!queue_.name.empty()) row.content.queue = queue_.name;
-        rows.push_back(
+        claimed.bytes += row.bytes;
+        claimed.rows.push_back(
             std::make_unique<FileLockClaim>(std::move(row.content), queue_, std::move(lock)));
     }
 }
@@ -334,7 +337,7 @@ void FileLockClaims::claim_together(const Filter& filter, std::span<LockedCandid
     });
 }
 
-// Reads the locked candidates again and marks those that are still due.
+// Reads the locked candidates again, as far as they fit, and marks those that are still due.
 void FileLockClaims::recheck(
     const Filter& filter, std::span<LockedCandidate> held, const RunCall& run) const {
     std::vector<Id> ids;
@@ -346,7 +349,9 @@ void FileLockClaims::recheck(
     auto inputs = queue_.inputs(filter);
     inputs.ids = queue_.dialect.list_of(ids);
     const auto& statement = plan_.recheck;
-    auto found = run(query::bind(statement, inputs));
+    auto call = query::bind(statement, inputs);
+    call.max_bytes = filter.max_bytes;
+    auto found = run(call);
     auto match = held.begin();
     for (std::size_t i = 0; i < found.rows(); ++i) {
         auto row = read_claimed(statement, found, i);
@@ -360,6 +365,7 @@ void FileLockClaims::recheck(
              match->row.content.partition_key != row.content.partition_key))
             continue;
         match->row.content = std::move(row.content);
+        match->row.bytes = row.bytes;
         match->due = true;
     }
 }

@@ -28,6 +28,9 @@ public:
         : DetachedClaim(std::move(c), queue), leases(l) {}
     ~LeaseClaim() override { leases.remove(lease); }
     bool ended(Timestamp now) override { return first_expiry <= now && leases.ended(lease, now); }
+    bool may_be_taken(Timestamp now) override {
+        return first_expiry <= now && leases.may_be_taken(lease, now);
+    }
 
     LeaseSet& leases;
     Timestamp first_expiry; // the expiry written by the claim, before any renewal
@@ -43,6 +46,11 @@ void append_leased(
     std::vector<ClaimedRow>& rows, const sql::ClaimQuery& claim, db::Result result, Timestamp now) {
     query::append_claimed(rows, claim.from_head, std::move(result));
     std::erase_if(rows, [&](const ClaimedRow& row) { return row.token <= now; });
+}
+
+// Whether the size of these jobs has ended their claim.
+bool is_cut(std::span<const ClaimedRow> rows, const Filter& filter) noexcept {
+    return query::bytes_of(rows) >= filter.max_bytes;
 }
 
 class LeaseClaims final : public DetachedClaims {
@@ -76,6 +84,13 @@ private:
         Rows& rows;
         RunCall run = query::run_in(transaction);
         RunCalls run_all = [this](auto calls) { return transaction.run(calls); };
+
+        [[nodiscard]] std::size_t bytes_left() const noexcept {
+            return filter.max_bytes - std::min(query::bytes_of(rows), filter.max_bytes);
+        }
+        [[nodiscard]] bool wants_more(std::size_t n) const noexcept {
+            return rows.size() < n && bytes_left() > 0;
+        }
     };
 
     using ShareOf = std::map<Id, std::size_t>; // the index of each job's share
@@ -87,10 +102,12 @@ private:
             std::ranges::copy_if(
                 blocked_fifo_groups_.ids(), std::back_inserter(filter.excluded_fifo_groups),
                 [](const Id& name) { return is_text_id(rowq::to_string(name)); });
-        return filter;
+        return sparing_locked_out_leases(std::move(filter));
     }
+    [[nodiscard]] Filter sparing_locked_out_leases(Filter filter) const;
+    [[nodiscard]] Filter after_wait(const Filter& filter, runtime::Time since) const;
     template <class Step>
-    [[nodiscard]] Rows lease(const Filter& filter, const Step& step);
+    [[nodiscard]] Rows lease(const Filter& asked, const Step& step);
     void lease_shares(
         const Plan::UpdateReturning& method, ClaimTransaction& tx, std::span<KeyShare> shares,
         ShareOf& share_of) const;
@@ -137,12 +154,35 @@ std::string LeaseClaims::id_list(const Rows& rows) const {
     return queue_.dialect.list_of(ids);
 }
 
+// A lock on the table has also blocked the renewals of other workers, so these get time to catch up. A claim may
+// first meet the lock when it comes for an expired lease, so the lock is taken to be one lease older than that.
+Filter LeaseClaims::sparing_locked_out_leases(Filter filter) const {
+    constexpr std::chrono::seconds time_to_renew{2};
+    if (const auto began = queue_.gate->lock_within(time_to_renew)) {
+        const auto age = std::chrono::ceil<Timestamp::duration>(queue_.timeline.now() - *began);
+        filter.oldest_lease =
+            std::min(filter.oldest_lease, queue_.clock.now() - age - queue_.lease);
+    }
+    return filter;
+}
+
+// Call when a transaction has begun. With a single writer, it may have waited out a lock for that.
+Filter LeaseClaims::after_wait(const Filter& filter, runtime::Time since) const {
+    if (!queue_.dialect.capabilities().single_writer ||
+        queue_.timeline.now() < since + claim_limits.lock)
+        return filter;
+    queue_.gate->record_wait(since);
+    return sparing_locked_out_leases(filter);
+}
+
 // Runs one transaction, in which `step` leases rows by the method of the filter's plan.
 template <class Step>
-LeaseClaims::Rows LeaseClaims::lease(const Filter& filter, const Step& step) {
+LeaseClaims::Rows LeaseClaims::lease(const Filter& asked, const Step& step) {
     Rows rows;
+    const auto asked_at = queue_.timeline.now();
     const auto work = [&](db::Transaction& transaction) {
         rows.clear(); // discard the results of a rolled-back try
+        const Filter filter = after_wait(asked, asked_at);
         // The clock is read only now, so that waiting for the connection does not shorten the
         // lease.
         ClaimTransaction tx{transaction, filter, queue_.inputs(filter), rows};
@@ -178,7 +218,7 @@ void LeaseClaims::lease_due(
     const auto& scan = queue_.claim_plan<Plan>(tx.filter.key).candidates.value();
     Candidates due(queue_, scan, tx.run, cursor, tx.filter);
     due.exclude(skipped_);
-    while (tx.rows.size() < n) {
+    while (tx.wants_more(n)) {
         auto found = due.take(n - tx.rows.size());
         if (found.empty()) break;
         write_leases(method, tx, std::move(found));
@@ -266,6 +306,7 @@ void LeaseClaims::lease_shares(
         } else {
             candidates[i] =
                 Candidates(queue_, scan_for(i), tx.run, {}, filter).take(shares[i].limit);
+            filter.max_bytes -= std::min(query::bytes_of(candidates[i]), filter.max_bytes);
         }
     }
     auto pages = calls.empty() ? db::Results() : tx.transaction.run(calls);
@@ -288,19 +329,20 @@ void LeaseClaims::lease_heads(
     const Plan::UpdateReturning& method, ClaimTransaction& tx, std::size_t n) {
     RoundRobinCursor::Pass pass(*fifo_group_cursor_, tx.filter, [&](auto fifo_group_scan) {
         ClaimCalls calls{fifo_group_scan.front()};
+        tx.inputs.max_bytes = tx.bytes_left();
         append_claim(calls, method.claim, tx.inputs);
         auto results = tx.transaction.run(calls);
         append_leased(tx.rows, method.claim, std::move(results.back()), tx.inputs.now);
         return results;
     });
-    while (tx.rows.size() < n && !pass.next(n - tx.rows.size()).empty()) pass.save_position();
+    while (tx.wants_more(n) && !pass.next(n - tx.rows.size()).empty()) pass.save_position();
     static_cast<void>(tx.transaction.finish({}));
 }
 
 void LeaseClaims::lease_heads(
     const Plan::SelectUpdate& method, ClaimTransaction& tx, std::size_t n) {
     RoundRobinCursor::Pass pass(*fifo_group_cursor_, tx.filter, tx.run_all);
-    while (tx.rows.size() < n) {
+    while (tx.wants_more(n)) {
         const auto groups = pass.next(n - tx.rows.size());
         if (groups.empty()) break;
         pass.save_position();
@@ -327,22 +369,34 @@ LeaseClaims::Rows LeaseClaims::read_heads(
         heads.clear();
     }
     const auto& head = plan_.candidates.value().from_head;
-    std::vector<db::Call> calls;
-    for (const auto& group : groups) {
-        tx.inputs.queue = group;
-        for (const auto& step : method.setup) calls.push_back(query::bind(step, tx.inputs));
-        calls.push_back(query::bind(head, tx.inputs));
+    // A single writer's heads come with their data, and its statements need no round trip.
+    const std::size_t at_once = queue_.dialect.capabilities().single_writer ? 1 : groups.size();
+    std::size_t bytes_left = tx.bytes_left();
+    for (std::size_t first = 0; first < groups.size() && bytes_left > 0; first += at_once) {
+        std::vector<db::Call> calls;
+        for (const auto& group : std::span(groups).subspan(first, at_once)) {
+            tx.inputs.queue = group;
+            for (const auto& step : method.setup) calls.push_back(query::bind(step, tx.inputs));
+            calls.push_back(query::bind(head, tx.inputs));
+        }
+        auto results = tx.transaction.run(calls);
+        const std::size_t known = heads.size();
+        for (auto i = method.setup.size(); i < results.size(); i += method.setup.size() + 1)
+            query::append_claimed(heads, head, std::move(results[i]));
+        bytes_left -= std::min(query::bytes_of(std::span(heads).subspan(known)), bytes_left);
     }
-    auto results = tx.transaction.run(calls);
-    for (auto i = method.setup.size(); i < results.size(); i += method.setup.size() + 1)
-        query::append_claimed(heads, head, std::move(results[i]));
     return heads;
 }
 
-// Leases the candidates and adds them to the claim, except those whose update a trigger ignored.
+// Leases the candidates that fit, and adds them to the claim, except those whose update a trigger ignored.
 void LeaseClaims::write_leases(
     const Plan::SelectUpdate& method, ClaimTransaction& tx, Rows rows) const {
-    for (auto& row : rows) row.token = tx.inputs.expiry;
+    auto end = rows.begin();
+    for (std::size_t left = tx.bytes_left(); end != rows.end() && left > 0; ++end) {
+        end->token = tx.inputs.expiry;
+        left -= std::min(end->bytes, left);
+    }
+    rows.erase(end, rows.end());
     tx.inputs.ids = id_list(rows);
     if (tx.run(query::bind(method.update, tx.inputs)).affected != std::ssize(rows)) {
         const auto& find_row = queue_.plan.inspection.find_row;
@@ -431,19 +485,23 @@ ClaimResult LeaseClaims::claim_keys(const ClaimRequest& request, std::span<KeySh
     lock.unlock();
     if (rows.empty() && (rejected || !share_of.empty())) return Claims::claim_keys(request, shares);
     for (const auto& row : rows) ++shares[share_of.at(row.content.id)].claimed;
-    const bool ignored = rows.size() < share_of.size();
+    const bool was_cut = is_cut(rows, filter);
+    const bool ignored = rows.size() < share_of.size() && !was_cut;
     claims_keys_singly_ = ignored;
-    for (auto& share : shares) share.exhausted = share.claimed < share.limit && !ignored;
+    for (auto& share : shares)
+        share.exhausted = share.claimed < share.limit && !ignored && !was_cut;
     return to_jobs(std::move(rows), false);
 }
 
 // Returns nothing if the database rejects or ignores the lease of a job. The caller then claims only
 // heads, which finds the job at fault.
 std::optional<ClaimResult> LeaseClaims::claim_ordered_batch(const ClaimRequest& request) {
-    const Filter filter = narrowed(request.filter);
+    const Filter asked = narrowed(request.filter);
+    const auto asked_at = queue_.timeline.now();
     const auto position = fifo_group_cursor_ ? fifo_group_cursor_->position() : std::nullopt;
     OrderedBatch batch;
     const auto work = [&](db::Transaction& transaction) {
+        const Filter filter = after_wait(asked, asked_at);
         batch =
             lock_ordered_batch(queue_, fifo_group_cursor_, filter, request.limit, [&](auto calls) {
                 return transaction.run(calls);
@@ -480,7 +538,7 @@ ClaimResult LeaseClaims::claim_heads(const ClaimRequest& request) {
         const auto step = [&](const auto& method, auto& tx) { lease_heads(method, tx, n); };
         try {
             auto rows = queue_.gate->run([&] { return lease(filter, step); });
-            const bool full = rows.size() >= n;
+            const bool full = rows.size() >= n || is_cut(rows, filter);
             return to_jobs(std::move(rows), full);
         } catch (const Error& error) {
             if (!is_rejected_update(queue_, error)) throw;
@@ -518,7 +576,7 @@ ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
         const Filter filter = narrowed(request.filter);
         Scan scan(cursor_, filter);
         auto rows = queue_.gate->run([&] { return lease_claimable(scan, n); });
-        const bool full = rows.size() >= n;
+        const bool full = rows.size() >= n || is_cut(rows, filter);
         scan.finish(rows.empty() ? Cursor() : position_of(rows.back()), full);
         lock.unlock();
         if (!rows.empty() || !scan.is_partial())
@@ -549,7 +607,7 @@ public:
     ClaimResult receive(db::Result result, runtime::Duration time) override {
         Rows rows;
         append_leased(rows, query_, std::move(result), sent_at_);
-        const bool full = rows.size() >= limit_;
+        const bool full = rows.size() >= limit_ || is_cut(rows, filter_);
         scan_.finish(rows.empty() ? Cursor() : position_of(rows.back()), full, began_ + time);
         if (!rows.empty())
             claims_.empty_claims_ = 0;
@@ -644,6 +702,7 @@ ClaimResult LeaseClaims::to_jobs(std::vector<ClaimedRow> rows, bool full) {
     throw_if_expired(rows);
     ClaimResult claimed;
     claimed.full = full;
+    claimed.bytes = query::bytes_of(rows);
     for (auto& row : rows) {
         if (!queue_.name.empty()) row.content.queue = queue_.name;
         auto held = std::make_unique<LeaseClaim>(std::move(row.content), queue_, *leases_);

@@ -168,6 +168,11 @@ bool LeaseSet::ended(LeaseTable::Number number, Timestamp now) {
     return lease_table_.has_ended(number, now);
 }
 
+bool LeaseSet::may_be_taken(LeaseTable::Number number, Timestamp now) {
+    const std::lock_guard lock(mutex_);
+    return now >= locked_out_until_ && lease_table_.has_ended(number, now);
+}
+
 LeaseTable::Tokens LeaseSet::begin_settling(LeaseTable::Number number) {
     Lock lock(mutex_);
     round_ended_.wait(lock, [&] { return lease_table_.begin_settling(number); });
@@ -185,10 +190,10 @@ void LeaseSet::resume(LeaseTable::Number number) {
     schedule_tasks();
 }
 
-void LeaseSet::extend(
+bool LeaseSet::extend(
     std::span<const LeaseTable::Number> numbers, std::chrono::milliseconds extra) {
     Lock lock(mutex_);
-    if (abandoned_) return;
+    if (abandoned_) return false;
     Round round;
     for (const auto number : numbers) lease_table_.add_renewals(number, round);
     lock.unlock();
@@ -200,13 +205,14 @@ void LeaseSet::extend(
         if (!error.outcome_unknown()) throw;
         lock.lock();
         for (const auto number : numbers) lease_table_.extended(number, expiry, false);
-        return;
+        return false;
     }
     lock.lock();
     for (const auto& renewal : round) {
         if (const auto found = tokens.find(renewal.id); found != tokens.end())
             lease_table_.extended(renewal.number, found->second, true);
     }
+    return true;
 }
 
 // The work schedules its next run itself.
@@ -251,11 +257,9 @@ void LeaseSet::schedule_tasks() {
 void LeaseSet::report_expiries() {
     Lock lock(mutex_);
     if (abandoned_) return;
-    // While a handler holds the database's only write lock, leases can be neither renewed nor taken
-    // over. The renewal that follows finds out whether they are intact.
-    if (lease_table_.next_expiry() && queue_.database.held_write_lock_within(queue_.lease / 2))
-        return schedule(expiring_, queue_.clock.now() + queue_.lease / 8);
     const auto now = queue_.clock.now();
+    if (lease_table_.next_expiry() && now < locked_out_until_)
+        return schedule(expiring_, locked_out_until_);
     const auto ended = lease_table_.ended(now);
     const bool in_outage = unanswered_since_ < now - queue_.lease / 8;
     schedule_tasks();
@@ -280,10 +284,15 @@ void LeaseSet::renew() {
         guard_if_needed();
         return schedule_tasks();
     }
-    unanswered_since_ = std::min(unanswered_since_, now);
+    if (unanswered_since_ == Timestamp::max()) {
+        unanswered_since_ = now;
+        locked_out_until_ = now + max_lock_wait();
+    }
     const Report report = renew_round(lock, lease_table_.begin_round(now));
     if (report.answered) unanswered_since_ = Timestamp::max();
-    lease_table_.end_round(queue_.clock.now() + renewal_pause(queue_));
+    const auto next_round = queue_.clock.now() + renewal_pause(queue_);
+    locked_out_until_ = report.met_lock ? next_round + max_lock_wait() : Timestamp::min();
+    lease_table_.end_round(next_round);
     schedule_tasks();
     guard_if_needed();
     lock.unlock();
@@ -371,11 +380,20 @@ std::map<Id, Timestamp> LeaseSet::send(
     return tokens;
 }
 
+// A lock must not look like an outage, so the response may take as long as the wait for one.
 db::RunOptions LeaseSet::limits() const {
     return {
-        .response = std::max<std::chrono::milliseconds>(1s, queue_.lease / 4),
+        .response = std::max<std::chrono::milliseconds>(
+            {1s, queue_.lease / 4, queue_.database.max_lock_wait(renewal_lock_timeout)}),
         .lock = renewal_lock_timeout,
         .use = db::Use::renewal};
+}
+
+// How long a renewal takes to find the table locked. For a single writer's lock, it waits as long as for a response.
+std::chrono::milliseconds LeaseSet::max_lock_wait() const {
+    const auto options = limits();
+    return queue_.database.max_lock_wait(
+        queue_.dialect.capabilities().single_writer ? options.response : options.lock);
 }
 
 db::Results LeaseSet::renew_returning(
@@ -526,8 +544,8 @@ void LeaseSet::failed(const Round& round, const Error& error, Timestamp expiry, 
     if (error.connection_lost() || error.code() == ErrorCode::connect ||
         error.cause() == ErrorCause::read_only)
         report.answered = false;
-    // These are not reported unless a lease expires as a result.
-    if (error.cause() != ErrorCause::lock_not_available && error.cause() != ErrorCause::conflict)
+    report.met_lock = error.cause() == ErrorCause::lock_not_available;
+    if (!report.met_lock && error.cause() != ErrorCause::conflict)
         report.error =
             Error(error.code(), "renewing leases failed: " + error.text(), error.details());
 }

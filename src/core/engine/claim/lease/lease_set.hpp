@@ -65,6 +65,8 @@ public:
     LeaseTable::Number add(const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal);
     void remove(LeaseTable::Number number) noexcept;
     [[nodiscard]] bool ended(LeaseTable::Number number, Timestamp now);
+    // Like ended(), but false while a lock on the table keeps other workers from claiming the job.
+    [[nodiscard]] bool may_be_taken(LeaseTable::Number number, Timestamp now);
     [[nodiscard]] Timestamp oldest_expiry(); // see Filter::oldest_lease
 
     // Waits for any running renewal, suspends renewal of the lease and returns its tokens.
@@ -76,8 +78,9 @@ public:
     void resume(LeaseTable::Number number);
 
     // Renews leases whose jobs are being settled, for their length plus `extra`, on
-    // the calling thread. Skips rows that are locked or no longer ours. Throws Error.
-    void extend(std::span<const LeaseTable::Number> numbers, std::chrono::milliseconds extra);
+    // the calling thread. Skips rows that are locked or no longer ours. Returns whether the database has
+    // answered. Throws Error.
+    bool extend(std::span<const LeaseTable::Number> numbers, std::chrono::milliseconds extra);
 
     // Stops all renewals permanently.
     void abandon() noexcept;
@@ -92,6 +95,7 @@ private:
         std::vector<LeaseTable::Holder> lost;
         std::optional<Error> error;
         bool answered = true;
+        bool met_lock = false;
     };
     // A service that is due at a time of the queue's clock. The mutex guards `due`.
     struct Task {
@@ -120,6 +124,7 @@ private:
         const Round& round, Timestamp expiry) const;
     [[nodiscard]] Inputs inputs_of(const Round& round) const;
     [[nodiscard]] db::RunOptions limits() const;
+    [[nodiscard]] std::chrono::milliseconds max_lock_wait() const;
     [[nodiscard]] std::vector<Id> lock_renewable(
         const Round& round, db::Transaction& transaction, const Inputs& inputs) const;
     [[nodiscard]] static std::map<Id, Timestamp> read_tokens(
@@ -141,6 +146,9 @@ private:
     // When the first round began that the database has not answered. Only an expiry after that
     // is blamed on an outage: a handler can cause the others, so they use an attempt.
     Timestamp unanswered_since_ = Timestamp::max();
+    // A lock on the table blocks claims as it does renewals, so no expiry is reported before this time. By then
+    // a round has shown whether the table is locked, or is still locked.
+    Timestamp locked_out_until_ = Timestamp::min();
 
     ThreadPool callback_threads_{"rowq-callback"};
     runtime::Service guarding_;

@@ -633,9 +633,9 @@ std::exception_ptr Settler::resolve_unchanged(const Item& item, db::Results foun
     return std::make_exception_ptr(settlement_error(queue, error, kind, id));
 }
 
-// Retries or reports a failed settlement. An unreachable database is retried until the lease
-// expires. A locked row is retried indefinitely, because no other worker can claim it meanwhile.
-// So is the release of a job whose lease expired in an outage, because it refunds the attempt.
+// Retries or reports a failed settlement. A lock or an outage is waited out however long it lasts, because the
+// fencing token protects a job that another worker has taken meanwhile. A settlement is given up only if it outlasts
+// its lease although the database answers, because it would hold up all others for ever.
 void Settler::retry_or_fail(Item& item, const Error& error, Pass& pass) {
     const auto& queue = item.source->queue_;
     const auto end = *std::max_element(item.tokens.begin(), item.tokens.end());
@@ -646,9 +646,9 @@ void Settler::retry_or_fail(Item& item, const Error& error, Pass& pass) {
     const bool token_may_be_reused = item.outcome_unknown && kind != Outcome::Type::ack &&
                                      kind != Outcome::Type::drop &&
                                      queue.table.time(Role::locked_until).step >= 1s;
-    const bool refunds = kind == Outcome::Type::retry && item.settlement.unstarted &&
-                         item.held->signal->expired_in_outage;
-    const bool is_late = queue.clock.now() >= end && !refunds;
+    const bool database_answers =
+        std::exchange(item.was_extended, false) || queue.dialect.capabilities().single_writer;
+    const bool is_late = database_answers && queue.clock.now() >= end;
     if ((!locked && (!is_unreachable(error) || is_late)) || token_may_be_reused ||
         item.source->abandoned_) {
         auto details = error.details();
@@ -786,16 +786,18 @@ void Settler::prepare_leases(std::span<Item> items) const {
         if (item.tokens.front() < needed_until) expiring[leases].push_back(item.lease);
     }
     if (expiring.empty() || sql::capabilities_of(database_.kind()).single_writer) return;
+    std::set<const LeaseSet*> extended;
     for (const auto& [leases, numbers] : expiring) {
         try {
-            leases->extend(numbers, margin);
+            if (leases->extend(numbers, margin)) extended.insert(leases);
         } catch (const Error& error) {
             if (error.retryable()) throw; // otherwise the settlement itself may still succeed
         }
     }
     for (auto& item : items) {
-        if (item.source->leases_ != nullptr)
-            item.tokens = item.source->leases_->begin_settling(item.lease);
+        if (item.source->leases_ == nullptr) continue;
+        item.tokens = item.source->leases_->begin_settling(item.lease);
+        item.was_extended = extended.contains(item.source->leases_);
     }
 }
 

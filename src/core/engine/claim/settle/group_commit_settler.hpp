@@ -145,8 +145,9 @@ private:
         LeaseTable::Number lease = 0;
         int tries = 0;
         bool outcome_unknown =
-            false;          // an earlier commit may have succeeded, but its reply was lost
-        bool alone = false; // to be tried in a transaction of its own
+            false;                 // an earlier commit may have succeeded, but its reply was lost
+        bool alone = false;        // to be tried in a transaction of its own
+        bool was_extended = false; // its lease, just before the current try
         Time retry_at{};
         bool slow = false; // may wait for locks, so it is committed on the second thread
         Time tried_at{};

@@ -303,8 +303,14 @@ Result SqliteConnection::execute(const Call& call) {
         const UniqueHandle<sqlite3_stmt, reset_statement> reset{prepared};
         bind(prepared, call);
         result.columns = static_cast<std::size_t>(sqlite3_column_count(prepared));
-        while ((code = sqlite3_step(prepared)) == SQLITE_ROW) collect(prepared, result);
-        if (code != SQLITE_DONE) fail_step(code, *call.query);
+        std::size_t bytes = 0;
+        while ((code = sqlite3_step(prepared)) == SQLITE_ROW) {
+            collect(prepared, result);
+            for (const auto& value : std::span(result.values).last(result.columns))
+                bytes += size_of(value);
+            if (bytes >= call.max_bytes) break;
+        }
+        if (code != SQLITE_DONE && code != SQLITE_ROW) fail_step(code, *call.query);
     }
     for (int i = 0; call.from_user && i < sqlite3_column_count(prepared); ++i)
         result.column_names.emplace_back(sqlite3_column_name(prepared, i));

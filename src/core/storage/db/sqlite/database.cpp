@@ -214,10 +214,9 @@ void SqliteDatabase::check_may_wait() const {
     if (file_ != nullptr) file_->writer().check_may_wait();
 }
 
-bool SqliteDatabase::held_write_lock_within(std::chrono::milliseconds period) {
+bool SqliteDatabase::handler_holds_write_lock() {
     const std::lock_guard lock(mutex_);
-    return file_ != nullptr &&
-           file_->writer().checked_out_until() > SqliteWriter::clock::now() - period;
+    return file_ != nullptr && file_->writer().is_checked_out();
 }
 
 void SqliteDatabase::check_writable() const {

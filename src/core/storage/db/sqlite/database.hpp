@@ -35,7 +35,7 @@ public:
     [[nodiscard]] std::unique_ptr<PooledTransaction> open_transaction(RunOptions limits) override;
     void check_writable() const override;
     void check_may_wait() const override;
-    [[nodiscard]] bool held_write_lock_within(std::chrono::milliseconds period) override;
+    [[nodiscard]] bool handler_holds_write_lock() override;
     void prepare(std::span<const Query> queries) override;
     [[nodiscard]] std::unique_ptr<CommitWatcher> watch_commits() override;
     [[nodiscard]] std::unique_ptr<UserSession> wrap_connection(void* handle) override {

@@ -375,11 +375,11 @@ private:
             }
             session = &connection;
             session->set_handler_access(true);
-            writer.checked_out_until_ = clock::time_point::max();
+            writer.is_checked_out_ = true;
             request.state = Request::checked_out;
             request.state.notify_one();
             while (!returned.try_acquire_for(poll_interval)) writer.fail_overdue_requests();
-            writer.checked_out_until_ = clock::now();
+            writer.is_checked_out_ = false;
             session->set_handler_access(false);
             if (!commits_writes)
                 throw Error(

@@ -77,10 +77,8 @@ public:
     // setting among the writer's users applies.
     void require_synchronous(std::optional<int> level);
 
-    // When the connection was last returned by a handler; max() while it is checked out.
-    [[nodiscard]] clock::time_point checked_out_until() const noexcept {
-        return checked_out_until_;
-    }
+    // Whether a handler has the connection.
+    [[nodiscard]] bool is_checked_out() const noexcept { return is_checked_out_; }
 
     // The number of requests that have not started.
     [[nodiscard]] std::size_t waiting();
@@ -137,7 +135,7 @@ private:
     std::unique_ptr<SqliteConnection> connection_;
     const bool shared_;
     std::atomic<std::thread::id> holder_{}; // the thread that has the connection checked out
-    std::atomic<clock::time_point> checked_out_until_{clock::time_point::min()};
+    std::atomic<bool> is_checked_out_ = false;
     std::mutex mutex_;
     std::condition_variable arrived_;
     std::deque<RequestPtr> queue_;

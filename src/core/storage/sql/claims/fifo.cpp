@@ -86,8 +86,8 @@ Sql head_id(const TableSql& t, std::string_view group) {
 Sql has_due_head(const TableSql& t, std::string_view group) {
     return "EXISTS (SELECT 1 FROM " + t.name +
            where(
-               {t.id + " = " + head_id(t, group), is_due(t), is_not_held(t),
-                follows_no_dead_job(t, group)}) +
+               {t.id + " = " + head_id(t, group), is_due(t), is_no_skipped_suspect(t),
+                is_not_held(t), follows_no_dead_job(t, group)}) +
            ")";
 }
 
@@ -97,10 +97,14 @@ Sql is_claimable_head(const TableSql& t, std::string_view group) {
          group_has_no(t, Leases::active_or_expired, group), follows_no_dead_job(t, group)});
 }
 
+Sql ended_by(const TableSql& t, Leases leases) {
+    return t.lease_time(
+        leases == Leases::active ? Parameter::lease_cutoff : Parameter::first_lease);
+}
+
 Sql group_has_no(const TableSql& t, Leases leases, std::string_view group) {
     if (!t.uses(ClaimStrategy::lease)) return {};
-    const Sql test =
-        leases == Leases::active ? " > " + t.lease_time(Parameter::lease_cutoff) : " IS NOT NULL";
+    const Sql test = " > " + ended_by(t, leases);
     const std::string source = t.hinted_if_skewed(t.lease_index());
     // MySQL 8.0.19 turns the subquery into an antijoin, which ignores the last column of the forced
     // index and reads the group's whole backlog.
@@ -110,7 +114,7 @@ Sql group_has_no(const TableSql& t, Leases leases, std::string_view group) {
 }
 
 Sql has_expired_lease(const TableSql& t, std::string_view group) {
-    return conjunction({in_queue(t, group), is_abandoned(t)});
+    return conjunction({in_queue(t, group), is_abandoned(t), has_lease(t)});
 }
 
 Sql first_group(const TableSql& t, const Sql& comparison) {

@@ -13,7 +13,7 @@ inline constexpr const char* scanned_fifo_group = "rowq_group";
 [[nodiscard]] Sql head_id(const TableSql& t, std::string_view group = {});
 [[nodiscard]] Sql has_due_head(const TableSql& t, std::string_view group);
 // Condition: the row is its FIFO group's first unfinished job and can be claimed. Any lease in the
-// group prevents that, even an expired one: if the claim could not clear it, it is being renewed.
+// group prevents that, even an expired one: if the claim could not end it, it is being renewed.
 [[nodiscard]] Sql is_claimable_head(const TableSql& t, std::string_view group = {});
 
 // group_has_no() builds the condition that no job of a FIFO group has a lease of the given kind. It
@@ -21,7 +21,10 @@ inline constexpr const char* scanned_fifo_group = "rowq_group";
 enum class Leases : std::uint8_t { active, active_or_expired };
 [[nodiscard]] Sql group_has_no(const TableSql& t, Leases leases, std::string_view group = {});
 
-// The row is an unfinished job of the group, and its lease has expired.
+// A lease that ends by this time is not of the given kind.
+[[nodiscard]] Sql ended_by(const TableSql& t, Leases leases);
+
+// The row is an unfinished job of the group, and its lease has expired. See end_expired_lease().
 [[nodiscard]] Sql has_expired_lease(const TableSql& t, std::string_view group = {});
 
 // A subquery for the first group with unfinished jobs that satisfies `comparison`, such as " > x".

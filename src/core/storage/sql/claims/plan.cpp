@@ -92,7 +92,7 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
     list.add("inspecting a row", inspection.find_row);
     if (const auto* lease = std::get_if<LeasePlan>(&claim))
         list.add_all("renew", lease->renewal, lease->guard);
-    list.add("polling for due jobs", inspection.due_queues);
+    list.add_all("polling for due jobs", inspection.due_queues, inspection.due_queues_of_any_kind);
     if (probe) list.add("probing the head of the queue", probe->first_due);
     list.add("finding unfinished jobs", inspection.unfinished);
     list.add("finding invalid ids", inspection.invalid_ids);

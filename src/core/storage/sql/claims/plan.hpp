@@ -219,6 +219,8 @@ struct InspectionPlan {
     std::optional<Statement> dead_heads = {};
     // The kinds of some due jobs for which the subscription has no handler.
     std::optional<Statement> unknown_kinds = {};
+    // Set together with that: like `due_queues`, but such jobs count too.
+    std::optional<Statement> due_queues_of_any_kind = {};
 };
 
 // Statements from CustomSql.

@@ -16,10 +16,18 @@ std::optional<Statement> select_unknown_kinds(const TableSql& t) {
             " LIMIT 100");
 }
 
+std::optional<Statement> due_queues_of_any_kind(const TableSql& t, const DueQueues& due_queues) {
+    if (t.table.claimed_kinds().empty()) return std::nullopt;
+    TableSpec table = t.table;
+    table.claim_any_kind();
+    return t.statement(
+        due_queues({t.dialect, table, t.catalog, t.dead_letter, t.valid_id}), {Output::seen});
+}
+
 } // namespace
 
 InspectionPlan inspection_plan(
-    const TableSql& t, const Sql& due_queues, ResultColumns row_columns) {
+    const TableSql& t, const DueQueues& due_queues, ResultColumns row_columns) {
     row_columns.insert(row_columns.begin(), {t.id, Output::id});
     if (t.uses(ClaimStrategy::lease))
         row_columns.push_back({t.column(Role::locked_until), Output::token});
@@ -40,10 +48,11 @@ InspectionPlan inspection_plan(
     return {
         .find_row = t.select(
             row_columns, t.name + where({t.id + " = " + Parameter::id, t.has_incarnation()})),
-        .due_queues = t.statement(due_queues, {Output::seen}),
+        .due_queues = t.statement(due_queues(t), {Output::seen}),
         .unfinished = t.select({{"1", Output::seen}}, unfinished + " LIMIT 1"),
         .dead_heads = select_dead_heads(t),
-        .unknown_kinds = select_unknown_kinds(t)};
+        .unknown_kinds = select_unknown_kinds(t),
+        .due_queues_of_any_kind = due_queues_of_any_kind(t, due_queues)};
 }
 
 // The order only leads the planner to the claim index. It would mislead planners that need hints.

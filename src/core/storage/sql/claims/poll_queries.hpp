@@ -3,11 +3,15 @@
 
 #include "core/storage/sql/claims/predicates.hpp"
 
+#include <functional>
+
 namespace rowq::detail::sql {
+
+using DueQueues = std::function<Sql(const TableSql&)>; // builds InspectionPlan::due_queues
 
 // `row_columns` are selected by InspectionPlan::find_row in addition to the id and token.
 [[nodiscard]] InspectionPlan inspection_plan(
-    const TableSql& t, const Sql& due_queues, ResultColumns row_columns = {});
+    const TableSql& t, const DueQueues& due_queues, ResultColumns row_columns = {});
 
 // Selects the numbers of the queues that have a due job. The subquery `numbered` lists the queues
 // to check, each with a number (rowq_number) and a name (rowq_group).

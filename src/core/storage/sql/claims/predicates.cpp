@@ -82,33 +82,25 @@ Sql has_pending_status(const TableSql& t) {
     return t.column(Role::status) + " BETWEEN " + pending + " AND " + pending;
 }
 
-// The job's next attempt is one of the last `count` that its kind allows. Leaves out the kinds whose limit is
-// below `min_limit`, and is empty if no kind with a limit remains. "+ 0" converts SQLite's text to a number.
-Sql is_among_last_attempts(const TableSql& t, int count, int min_limit) {
+// The job's next attempt lies between `first(limit)` and the limit of its kind. Leaves out the kinds for which
+// `first` is empty, and is empty if no kind remains. "+ 0" converts SQLite's text to a number.
+Sql has_attempt_from(const TableSql& t, std::optional<int> (*first)(int limit)) {
     const auto& limits = t.table.attempt_limits();
     std::vector<Sql> alternatives;
     for (const int limit : limits.all()) {
-        if (limit < min_limit || limit == AttemptLimits::unlimited) continue;
+        const auto from = first(limit);
+        if (!from) continue;
         const bool is_common = limit == limits.common;
         std::vector<std::string> kinds; // for the common limit, those that do not have it
         for (const auto& [kind, own] : limits.by_kind) {
             if (is_common || own == limit) kinds.push_back(kind);
         }
         alternatives.push_back(conjunction(
-            {t.attempt_number() + " + 0 BETWEEN " + std::to_string(limit - count + 1) + " AND " +
+            {t.attempt_number() + " + 0 BETWEEN " + std::to_string(*from) + " AND " +
                  std::to_string(limit),
              is_common && !kinds.empty() ? "NOT " + has_kind(t, kinds) : has_kind(t, kinds)}));
     }
     return alternatives.empty() ? Sql() : "(" + separated(alternatives, " OR ") + ")";
-}
-
-// Must agree with ScheduledJob::is_suspect().
-Sql is_no_skipped_suspect(const TableSql& t) {
-    if (!t.table.has_crash_marker()) return {};
-    const Sql has_few_attempts = is_among_last_attempts(t, suspect_attempts, 1);
-    if (has_few_attempts.empty()) return {};
-    return "NOT (" + t.column(Role::locked_until) + " IS NOT NULL AND " +
-           Parameter::skips_suspects + " = 1 AND " + has_few_attempts + ")";
 }
 
 } // namespace
@@ -204,6 +196,10 @@ Sql is_abandoned_job(const TableSql& t) {
     return conjunction({t.equals(Role::id, Parameter::id), is_abandoned(t)});
 }
 
+Sql has_lease(const TableSql& t) {
+    return t.column(Role::locked_until) + " > " + t.lease_time(Parameter::first_lease);
+}
+
 Sql has_no_active_lease(const TableSql& t) {
     if (!t.has(Role::locked_until)) return {};
     const std::string lease = t.column(Role::locked_until);
@@ -239,6 +235,18 @@ Sql is_due(const TableSql& t, DueTime time, const Sql& extra) {
         {is_still_due(t, time), is_only_job(t), extra, id_not_in(t, Parameter::excluded_ids)});
 }
 
+// Leaves out at least the jobs for which ScheduledJob::is_suspect() may hold.
+Sql is_no_skipped_suspect(const TableSql& t) {
+    if (!t.table.claims_count_attempts()) return {};
+    const auto first = [](int limit) { return std::optional(first_suspect_attempt(limit)); };
+    return "NOT (" +
+           conjunction(
+               {t.table.has_crash_marker() ? t.column(Role::locked_until) + " IS NOT NULL" : "",
+                t.attempt_number() + " + 0 > " + Parameter::suspects_above,
+                has_attempt_from(t, first)}) +
+           ")";
+}
+
 Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {
     Sql due = conjunction({is_due(t, time, extra), is_no_skipped_suspect(t)});
     if (!t.table.excludes_keys()) return due;
@@ -253,7 +261,10 @@ Sql is_not_held(const TableSql& t) {
 }
 
 Sql is_not_last_attempt(const TableSql& t) {
-    const Sql is_last = t.has(Role::attempt) ? is_among_last_attempts(t, 1, 2) : Sql();
+    const auto last = [](int limit) {
+        return limit > 1 && limit != AttemptLimits::unlimited ? std::optional(limit) : std::nullopt;
+    };
+    const Sql is_last = t.has(Role::attempt) ? has_attempt_from(t, last) : Sql();
     return is_last.empty() ? is_last : "NOT " + is_last;
 }
 

@@ -48,6 +48,8 @@ struct OrderedScan {
 [[nodiscard]] Sql is_abandoned(const TableSql& t);
 // The same, for the job Parameter::id.
 [[nodiscard]] Sql is_abandoned_job(const TableSql& t);
+// The row has a lease, which may have expired. The mark of a crash is none; see end_expired_lease().
+[[nodiscard]] Sql has_lease(const TableSql& t);
 [[nodiscard]] Sql has_no_active_lease(const TableSql& t);
 // Leaves out undecodable jobs that the subscription skips. With due_at, such jobs are delayed
 // in the table instead.
@@ -57,6 +59,7 @@ struct OrderedScan {
     const TableSql& t, DueTime time = DueTime::past_or_null, const Sql& extra = {});
 // Rechecks a row that met is_due(). Omits the excluded ids, because the id cannot have changed.
 [[nodiscard]] Sql is_still_due(const TableSql& t, DueTime time = DueTime::past_or_null);
+[[nodiscard]] Sql is_no_skipped_suspect(const TableSql& t); // see Parameter::suspects_above
 // Like is_due(), and the claim excludes neither the row's partition key nor the row as a suspect.
 [[nodiscard]] Sql is_claimable(
     const TableSql& t, DueTime time = DueTime::past_or_null, const Sql& extra = {});

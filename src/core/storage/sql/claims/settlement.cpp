@@ -116,8 +116,13 @@ Sql clear_lease(const TableSql& t, const Sql& lease) {
         ", ");
 }
 
+Sql end_expired_lease(const TableSql& t) {
+    return clear_lease(
+        t, t.table.has_crash_marker() ? t.lease_time(Parameter::crash_mark) : "NULL");
+}
+
 Sql set_requeued(const TableSql& t) {
-    return t.table.fifo() ? clear_lease(t)
+    return t.table.fifo() ? end_expired_lease(t)
                           : t.equals(Role::status, constant(t.table.value(Status::pending)));
 }
 

@@ -30,6 +30,9 @@ namespace rowq::detail::sql {
 [[nodiscard]] Sql set_last_attempt(const TableSql& t);
 // The SET list that ends a lease and makes the job pending again. Empty for other strategies.
 [[nodiscard]] Sql clear_lease(const TableSql& t, const Sql& lease = "NULL");
+// Before a FIFO group goes on, the token of its expired lease must change, or that worker could still renew it.
+// The row keeps a time from long ago instead, by which the job's next claim sees that it follows a crash.
+[[nodiscard]] Sql end_expired_lease(const TableSql& t);
 // The SET list of LeasePlan::requeue_expired. Leaves the expired lease as evidence of the crash.
 [[nodiscard]] Sql set_requeued(const TableSql& t);
 

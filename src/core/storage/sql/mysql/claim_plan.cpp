@@ -24,8 +24,12 @@ Sql holds_fifo_group(const TableSql& t) {
 ResultColumns locked_columns(const TableSql& t) {
     const ResultColumns only_id{{t.id, Output::id}};
     auto columns = t.with_sort_key(t.uses(ClaimStrategy::lease) ? only_id : t.job_columns());
-    if (t.table.has_crash_marker()) columns.push_back(t.lease_expired());
-    return columns;
+    if (!t.uses(ClaimStrategy::lease)) return columns;
+    std::string size = "0";
+    for (const auto& name : t.data_columns())
+        size += " + COALESCE(LENGTH(" + t.dialect.quote(name) + "), 0)";
+    columns.push_back({size, Output::size});
+    return t.with_crash_marker(columns);
 }
 
 // Returns the table with an index hint for lookups by id. Without the hint, the server may scan a
@@ -172,7 +176,7 @@ std::vector<Statement> claim_setup(const TableSql& t) {
     if (t.table.fifo() && !t.table.all_fifo_groups()) setup.push_back(lock_group(t));
     if (t.table.fifo() && t.uses(ClaimStrategy::lease))
         setup.push_back(
-            update_expired(t, clear_lease(t), {has_expired_lease(t), holds_fifo_group(t)}));
+            update_expired(t, end_expired_lease(t), {has_expired_lease(t), holds_fifo_group(t)}));
     return setup;
 }
 
@@ -207,8 +211,7 @@ Sql scanned_fifo_group_has_no(const TableSql& t, Leases leases) {
     const Sql latest = "(SELECT " + lease + " FROM " + t.hinted_if_skewed(t.lease_index()) +
                        where({in_queue(t, scanned_fifo_group), is_pending(t)}) + " ORDER BY " +
                        t.column(Role::queue) + " DESC, " + lease + " DESC LIMIT 1)";
-    if (leases == Leases::active_or_expired) return latest + " IS NULL";
-    return "COALESCE(" + latest + " <= " + t.lease_time(Parameter::lease_cutoff) + ", true)";
+    return "COALESCE(" + latest + " <= " + ended_by(t, leases) + ", true)";
 }
 
 // Locks the first due job of each listed partition key, for a tenth of the cost of a statement per
@@ -333,11 +336,11 @@ SettlementPlan::ByList settle_by_list(const TableSql& t) {
 SequencePlan sequence_plan(const TableSql& t) {
     const auto first = first_jobs(t);
     SequencePlan plan{
-        claim_setup(t),
-        t.select(
-            t.job_columns(), first.places + " LEFT JOIN " + rows_by_id(t) + " ON " +
-                                 conjunction({first.is_claimable, holds_fifo_group(t)}) +
-                                 first.order_by + skip_locked)};
+        claim_setup(t), t.select(
+                            t.with_crash_marker(t.job_columns()),
+                            first.places + " LEFT JOIN " + rows_by_id(t) + " ON " +
+                                conjunction({first.is_claimable, holds_fifo_group(t)}) +
+                                first.order_by + skip_locked)};
     if (t.uses(ClaimStrategy::lease)) plan.lease = lease_listed(t);
     return plan;
 }
@@ -457,7 +460,7 @@ Sql due_queues(const TableSql& t) {
 QueuePlan mysql_plan(const TableSql& t, bool row_lock_cursor) {
     QueuePlan plan{
         mysql::claim_plan(t, row_lock_cursor), settlement_plan(t),
-        inspection_plan(t, mysql::due_queues(t))};
+        inspection_plan(t, mysql::due_queues)};
     if (t.uses(ClaimStrategy::lease)) plan.settlement.batching = mysql::settle_by_list(t);
     if (!mysql::is_after_cursor(t).empty())
         plan.probe = ProbePlan{t.select(

@@ -9,6 +9,7 @@
 #include "core/storage/sql/claims/settlement.hpp"
 #include "core/storage/sql/postgres/partitions.hpp"
 #include "core/storage/sql/postgres/settle_and_renew.hpp"
+#include "core/storage/sql/schema/column_types.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -180,7 +181,7 @@ Statement lock_free_groups(const TableSql& t, const Sql& groups) {
         {Output::queue});
 }
 
-// Before a FIFO claim: locks the group, unless a group scan does, and clears any expired leases.
+// Before a FIFO claim: locks the group, unless a group scan does, and ends any expired leases.
 std::vector<Statement> fifo_setup(const TableSql& t) {
     std::vector<Statement> setup;
     if (!t.table.all_fifo_groups())
@@ -192,7 +193,7 @@ std::vector<Statement> fifo_setup(const TableSql& t) {
                             ? has_expired_lease(t, "ANY(" + locked_groups(t) + ")")
                             : conjunction({has_expired_lease(t), group_is_locked});
     // Locked rows are skipped, because their holder is settling or renewing them.
-    setup.push_back(postgres_update_expired(t, clear_lease(t), expired));
+    setup.push_back(postgres_update_expired(t, end_expired_lease(t), expired));
     return setup;
 }
 
@@ -214,7 +215,7 @@ FifoGroupScan fifo_group_scan(const TableSql& t) {
 
 SequencePlan sequence_plan(const TableSql& t, const Sql& locking) {
     const auto first = first_jobs(t);
-    const auto columns = t.job_columns();
+    const auto columns = t.with_crash_marker(t.job_columns());
     const bool scans = t.table.all_fifo_groups();
     SequencePlan plan{
         fifo_setup(t), t.statement(
@@ -224,7 +225,8 @@ SequencePlan sequence_plan(const TableSql& t, const Sql& locking) {
                                " LIMIT 1" + locking + ") AS rowq_job ON true" + first.order_by,
                            outputs(columns))};
     if (!t.uses(ClaimStrategy::lease)) return plan;
-    if (scans) plan.setup = {postgres_update_expired(t, clear_lease(t), has_expired_lease(t))};
+    if (scans)
+        plan.setup = {postgres_update_expired(t, end_expired_lease(t), has_expired_lease(t))};
     plan.lease = t.statement(
         "UPDATE " + t.name + " SET " + t.set_lease() + " FROM " +
         postgres_lookup_list("unnest(" + postgres_id_list(t) + ") AS rowq_asked(rowq_id)") +
@@ -312,11 +314,46 @@ RowLockPlan row_lock_plan(const TableSql& t) {
     return plan;
 }
 
+// The size of a text or of bytes is known without reading them. A value of another type, such as jsonb, may be
+// compressed, and has to be converted. Small ones count as nothing, which saves that for most jobs.
+std::string job_size(const TableSql& t) {
+    std::string size = "0";
+    for (const auto& name : t.data_columns()) {
+        const auto* found = t.catalog.find(name);
+        const std::string column = t.dialect.quote(name);
+        const bool is_bytes = found != nullptr && found->type == "bytea";
+        const std::string bytes = "octet_length(" + (is_bytes ? column : t.as_text(column)) + ")";
+        size += is_bytes || (found != nullptr && is_text(*found))
+                    ? " + COALESCE(" + bytes + ", 0)"
+                    : " + CASE WHEN pg_column_size(" + column + ") > 1024 THEN " + bytes +
+                          " ELSE 0 END";
+    }
+    return size;
+}
+
+// A claim has one statement for each partition key, and these share Parameter::max_bytes through a setting of
+// their transaction. Citus does not allow that.
+bool shares_max_bytes(const TableSql& t) {
+    return t.table.reads_by_key() && !t.table.is_distributed();
+}
+
+constexpr const char* bytes_taken =
+    "CAST(COALESCE(NULLIF(current_setting('rowq.bytes', true), ''), '0') AS bigint)";
+
+// The first of `rows`, up to the one whose rowq_size reaches Parameter::max_bytes.
+Sql rows_that_fit(const TableSql& t, const Sql& rows) {
+    const Sql taken = shares_max_bytes(t) ? Sql(" + (SELECT ") + bytes_taken + ")" : Sql();
+    return "SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED PRECEDING)" + taken +
+           " AS rowq_total FROM (" + rows +
+           ") AS rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST(" +
+           Parameter::max_bytes + " AS bigint)";
+}
+
 // The due rows are materialised before the update. A plan that ran the subquery once per row would
 // claim more rows than the limit.
 Statement claim_leases(const TableSql& t, SelectDue select) {
     auto columns = t.with_sort_key(t.job_columns(true, true));
-    std::string selected = t.id + " AS rowq_id";
+    std::string selected = t.id + " AS rowq_id, " + job_size(t) + " AS rowq_size";
     if (t.table.has_crash_marker()) {
         selected += ", " + t.lease_expired().expression + " AS rowq_expired";
         columns.push_back({"rowq_expired", Output::lease_expired});
@@ -330,13 +367,19 @@ Statement claim_leases(const TableSql& t, SelectDue select) {
     auto results = job.each_name;
     if (has_incarnation) results[incarnation] = t.dialect.stable_text(results[incarnation]);
     const auto order = aliased(t.sort_columns(), &TableSql::SortColumn::name, 'o');
+    const Sql counts_bytes = shares_max_bytes(t)
+                                 ? " WHERE (SELECT set_config('rowq.bytes', CAST(max(rowq_total)"
+                                   " AS text), true) FROM rowq_due HAVING count(*) > 0) IS NOT NULL"
+                                 : "";
     return t.statement(
         "WITH rowq_due AS MATERIALIZED (" +
-            select(t, selected, t.lock_or_skip(change_by_claim(t))) + "), rowq_taken AS (UPDATE " +
-            t.name + " SET " + t.set_lease() + " FROM " + postgres_lookup_list("rowq_due") +
+            rows_that_fit(t, select(t, selected, t.lock_or_skip(change_by_claim(t)))) +
+            "), rowq_taken AS (UPDATE " + t.name + " SET " + t.set_lease() + " FROM " +
+            postgres_lookup_list("rowq_due") +
             where({t.id + postgres_is_listed, postgres_require_unique_id(t, "rowq_id")}) +
             " RETURNING " + job.definitions + ", " + order.definitions + ") SELECT " +
-            joined(results, ", ") + " FROM rowq_taken ORDER BY " + t.claim_order(order.each_name),
+            joined(results, ", ") + " FROM rowq_taken" + counts_bytes + " ORDER BY " +
+            t.claim_order(order.each_name),
         outputs(columns));
 }
 
@@ -461,7 +504,8 @@ QueuePlan postgres_plan(TableSql t) {
              Output::seen});
     QueuePlan plan{
         postgres::claim_plan(t), postgres_settlement_plan(t),
-        inspection_plan(t, select_due_queues(t, queues), row_columns)};
+        inspection_plan(
+            t, [&](const TableSql& of) { return select_due_queues(of, queues); }, row_columns)};
     if (postgres::can_resume(t)) plan.probe = postgres::probe_plan(t);
     if (t.table.has_ordered_batches())
         plan.sequences = postgres::sequence_plan(t, t.lock_or_skip(postgres::change_by_claim(t)));

@@ -19,9 +19,7 @@ ResultColumns candidate_columns(const TableSql& t) {
     if (t.uses(ClaimStrategy::advisory)) columns.push_back({t.lock_key(), Output::key});
     if (t.table.all_fifo_groups() && t.uses(ClaimStrategy::row_lock))
         columns.push_back(t.group_column());
-    columns = t.with_sort_key(columns);
-    if (t.table.has_crash_marker()) columns.push_back(t.lease_expired());
-    return columns;
+    return t.with_crash_marker(t.with_sort_key(columns));
 }
 
 // -9e999 replaces a NULL cursor value: like NULL, it sorts before values of every type.
@@ -156,16 +154,17 @@ Statement renew(const TableSql& t) {
 
 std::vector<Statement> claim_setup(const TableSql& t) {
     if (!t.table.fifo() || !t.uses(ClaimStrategy::lease)) return {};
-    return {
-        t.statement("UPDATE " + t.name + " SET " + clear_lease(t) + where({has_expired_lease(t)}))};
+    return {t.statement(
+        "UPDATE " + t.name + " SET " + end_expired_lease(t) + where({has_expired_lease(t)}))};
 }
 
 SequencePlan sequence_plan(const TableSql& t) {
     const auto first = first_jobs(t);
     SequencePlan plan{
-        claim_setup(t), t.select(
-                            t.job_columns(), first.places + " LEFT JOIN " + t.name + " ON " +
-                                                 first.is_claimable + first.order_by)};
+        claim_setup(t),
+        t.select(
+            t.with_crash_marker(t.job_columns()),
+            first.places + " LEFT JOIN " + t.name + " ON " + first.is_claimable + first.order_by)};
     if (t.uses(ClaimStrategy::lease)) plan.lease = update_listed(t, t.set_lease());
     return plan;
 }
@@ -202,7 +201,8 @@ QueuePlan sqlite_plan(TableSql t) {
         t.valid_id = "rowq_is_id(" + t.id + ")";
     const Sql queues =
         "SELECT key AS rowq_number, value AS rowq_group FROM json_each(" + Parameter::ids + ")";
-    auto inspection = inspection_plan(t, select_due_queues(t, queues));
+    auto inspection =
+        inspection_plan(t, [&](const TableSql& of) { return select_due_queues(of, queues); });
     if (!t.valid_id.empty()) {
         const Sql invalid = is_claimable(t, DueTime::past_or_null, "NOT " + t.valid_id);
         inspection.invalid_ids = t.statement(

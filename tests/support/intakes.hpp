@@ -1,7 +1,7 @@
 // Lets a test drive an Intake and its RoundRules by hand, without threads, a clock or a database.
 #pragma once
 
-#include "core/engine/consume/round_rules.hpp"
+#include "core/engine/consume/schedule/round_rules.hpp"
 
 #include <deque>
 #include <vector>

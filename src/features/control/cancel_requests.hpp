@@ -1,7 +1,7 @@
 // What a broker knows of a table's cancel requests, and how recent that knowledge is.
 #pragma once
 
-#include "core/engine/consume/consumer.hpp"
+#include "core/engine/consume/loops/consumer.hpp"
 #include "core/foundation/runtime/timeline.hpp"
 #include "features/control/shared_state.hpp"
 

@@ -1,6 +1,6 @@
 #include "features/control/declarer.hpp"
 
-#include "core/engine/consume/reporter.hpp"
+#include "core/engine/consume/deliver/reporter.hpp"
 #include "core/foundation/base/uuid.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/foundation/base/worker_name.hpp"

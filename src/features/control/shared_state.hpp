@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/engine/claim/settle/effects.hpp"
-#include "core/engine/consume/reporter.hpp"
+#include "core/engine/consume/deliver/reporter.hpp"
 #include "core/engine/notify/table_poll.hpp"
 #include "core/foundation/runtime/timeline.hpp"
 #include "features/control/declarations.hpp"

@@ -1,7 +1,7 @@
 // Connects a broker's subscriptions to one table with that table's control tables.
 #pragma once
 
-#include "core/engine/consume/consumer.hpp"
+#include "core/engine/consume/loops/consumer.hpp"
 #include "core/foundation/runtime/service.hpp"
 #include "core/model/table/description.hpp"
 #include "core/storage/db/database.hpp"

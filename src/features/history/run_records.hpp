@@ -1,7 +1,7 @@
 // Decides what the history says about a delivery, and about the delivery before it.
 #pragma once
 
-#include "core/engine/consume/job.hpp"
+#include "core/engine/consume/deliver/job.hpp"
 #include "features/history/log_tail.hpp"
 #include "features/history/recorder.hpp"
 

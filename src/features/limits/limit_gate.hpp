@@ -1,7 +1,7 @@
 // Applies limits and fairness to the claims of one subscription.
 #pragma once
 
-#include "core/engine/consume/consumer.hpp"
+#include "core/engine/consume/loops/consumer.hpp"
 #include "features/limits/limiter.hpp"
 #include "features/limits/planner.hpp"
 

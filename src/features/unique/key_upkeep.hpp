@@ -1,7 +1,7 @@
 // The background work for the unique jobs of a table.
 #pragma once
 
-#include "core/engine/consume/consumer.hpp"
+#include "core/engine/consume/loops/consumer.hpp"
 #include "core/engine/notify/table_poll.hpp"
 #include "features/unique/sql/unique_keys.hpp"
 

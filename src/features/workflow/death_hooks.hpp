@@ -4,7 +4,7 @@
 // have the callback ended the job. So a hook is a job, and the transition's own transaction inserts it.
 #pragma once
 
-#include "core/engine/consume/subscription_config.hpp"
+#include "core/engine/consume/deliver/subscription_config.hpp"
 #include "features/workflow/store.hpp"
 #include "features/workflow/stored_hooks.hpp"
 

@@ -12,7 +12,7 @@
 // job with a journal marks its row, and the journal of a marked job is read before its handler runs.
 #pragma once
 
-#include "core/engine/consume/job.hpp"
+#include "core/engine/consume/deliver/job.hpp"
 #include "core/foundation/runtime/timeline.hpp"
 #include "features/workflow/call_gate.hpp"
 #include "features/workflow/journal.hpp"

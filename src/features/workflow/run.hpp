@@ -7,7 +7,7 @@
 // Every step and wait is a Call, which applies all three.
 #pragma once
 
-#include "core/engine/consume/job_policy.hpp"
+#include "core/engine/consume/deliver/job_policy.hpp"
 #include "features/workflow/effects.hpp"
 #include "features/workflow/recorder.hpp"
 #include "features/workflow/resolver.hpp"

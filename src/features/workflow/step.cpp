@@ -1,6 +1,6 @@
 #include "features/workflow/step.hpp"
 
-#include "core/engine/consume/job_policy.hpp"
+#include "core/engine/consume/deliver/job_policy.hpp"
 #include "features/workflow/sql/steps.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 #include "fleet_simulation.hpp"
 
-#include "core/engine/consume/round_rules.hpp"
-#include "core/engine/consume/session_consumer.hpp"
+#include "core/engine/consume/loops/session_consumer.hpp"
+#include "core/engine/consume/schedule/round_rules.hpp"
 #include "core/engine/notify/rota.hpp"
 #include "core/engine/notify/traffic_meter.hpp"
 

@@ -1,5 +1,5 @@
 // Which failures of claims and polls are reported, and what the health check shows.
-#include "core/engine/consume/claim_errors.hpp"
+#include "core/engine/consume/loops/claim_errors.hpp"
 
 #include <gtest/gtest.h>
 

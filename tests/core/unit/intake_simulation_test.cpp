@@ -1,6 +1,6 @@
 // Drives an Intake and the rules of both consumers through random schedules against a model of a table and its workers.
-#include "core/engine/consume/round_rules.hpp"
-#include "core/engine/consume/session_consumer.hpp"
+#include "core/engine/consume/loops/session_consumer.hpp"
+#include "core/engine/consume/schedule/round_rules.hpp"
 
 #include <gtest/gtest.h>
 

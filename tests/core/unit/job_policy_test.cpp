@@ -1,5 +1,5 @@
 // Delays and defaults after failures.
-#include "core/engine/consume/job_policy.hpp"
+#include "core/engine/consume/deliver/job_policy.hpp"
 #include "core/foundation/base/backoff.hpp"
 #include "core/foundation/base/stable_hash.hpp"
 

@@ -1,5 +1,5 @@
 // When a subscription claims, and when its queue is polled.
-#include "core/engine/consume/queue_pacer.hpp"
+#include "core/engine/consume/schedule/queue_pacer.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // In-memory backoff and attempt counts.
-#include "core/engine/consume/redelivery_backoff.hpp"
+#include "core/engine/consume/deliver/redelivery_backoff.hpp"
 
 #include <gtest/gtest.h>
 

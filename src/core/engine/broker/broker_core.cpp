@@ -7,7 +7,7 @@
 #include "core/engine/claim/open_queue.hpp"
 #include "core/engine/claim/schema_tracker.hpp"
 #include "core/engine/claim/session_claim.hpp"
-#include "core/engine/consume/inbox.hpp"
+#include "core/engine/consume/loops/inbox.hpp"
 #include "core/foundation/platform/threads.hpp"
 #include "core/storage/query/server_clock.hpp"
 

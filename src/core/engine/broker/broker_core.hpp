@@ -5,7 +5,7 @@
 #include "core/engine/broker/retention.hpp"
 #include "core/engine/broker/wake_router.hpp"
 #include "core/engine/claim/settle/group_commit_settler.hpp"
-#include "core/engine/consume/consumer_factory.hpp"
+#include "core/engine/consume/loops/consumer_factory.hpp"
 #include "core/engine/notify/notifier.hpp"
 #include "core/engine/preflight/registration_check.hpp"
 #include "core/foundation/runtime/service.hpp"

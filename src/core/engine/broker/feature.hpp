@@ -2,7 +2,7 @@
 // through the interfaces that they put into a SubscriptionConfig or into PushHooks.
 #pragma once
 
-#include "core/engine/consume/consumer.hpp"
+#include "core/engine/consume/loops/consumer.hpp"
 #include "core/engine/publish/push_hooks.hpp"
 
 #include <memory>

@@ -1,7 +1,7 @@
 // Turns a broker's notifications into claims, where it is this process's turn; see notify::Rota.
 #pragma once
 
-#include "core/engine/consume/consumer.hpp"
+#include "core/engine/consume/loops/consumer.hpp"
 #include "core/engine/notify/notifier.hpp"
 #include "core/engine/notify/rota.hpp"
 #include "core/foundation/runtime/timeline.hpp"

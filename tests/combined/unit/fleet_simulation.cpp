@@ -1,7 +1,7 @@
 #include "fleet_simulation.hpp"
 
-#include "core/engine/consume/loops/session_consumer.hpp"
 #include "core/engine/consume/schedule/round_rules.hpp"
+#include "core/engine/consume/schedule/session_rules.hpp"
 #include "core/engine/notify/rota.hpp"
 #include "core/engine/notify/traffic_meter.hpp"
 
@@ -350,7 +350,7 @@ private:
 
     [[nodiscard]] Time claim_due(const Subscriber& one) const {
         return load_.leases ? one.rules.claim_due(now_)
-                            : consume::SessionConsumer::next_claim(one.intake, now_);
+                            : consume::SessionRules(one.intake).claim_due(now_);
     }
 
     [[nodiscard]] Time next_step(Process& process) {

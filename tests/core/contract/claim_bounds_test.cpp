@@ -14,6 +14,8 @@ protected:
     // Of these jobs, the ninth is the one that takes a claim beyond 16 MiB.
     static constexpr std::size_t large_jobs = 24, largest_claim = 9;
 
+    static detail::claim::Filter filter() { return {.max_bytes = 16U << 20U}; }
+
     void add_large_jobs() {
         insert_range(session(), 1, large_jobs);
         session().run(
@@ -42,7 +44,7 @@ ROWQ_CASES(ClaimBounds, cases_where([](const Case& c) {
 TEST_P(ClaimBounds, end_a_claim_of_large_jobs) {
     add_large_jobs();
     Claiming claiming(database(), jobs());
-    expect_small_claims([&] { return claiming.claim(100); });
+    expect_small_claims([&] { return claiming.send({100, {}, filter()}); });
     EXPECT_EQ(count("attempt > 2"), 0);
 }
 
@@ -53,7 +55,7 @@ TEST_P(ClaimBounds, end_a_claim_for_many_keys) {
     std::vector<detail::claim::KeyShare> shares;
     for (std::size_t id = 1; id <= large_jobs; ++id) shares.push_back({std::to_string(id)});
     expect_small_claims([&] {
-        auto claimed = claiming.strategy().claim_keys({}, shares);
+        auto claimed = claiming.strategy().claim_keys({.filter = filter()}, shares);
         std::erase_if(shares, [](const auto& one) { return one.claimed > 0 || one.exhausted; });
         claimed.full = !shares.empty();
         return claimed;
@@ -101,7 +103,7 @@ TEST_P(OrderedClaimBounds, end_a_claim_for_many_fifo_groups) {
     order_by_account(database());
     add_large_jobs();
     Claiming claiming(database(), jobs({.partition_key = true, .order = Ordering::key_relaxed}));
-    expect_small_claims([&] { return claiming.claim(100); });
+    expect_small_claims([&] { return claiming.send({100, {}, filter()}); });
 }
 
 using ClaimBoundsOnPostgres = ClaimBounds;
@@ -114,7 +116,7 @@ TEST_P(ClaimBoundsOnPostgres, count_a_compressed_document_in_full) {
     add_large_jobs();
     session().run("ALTER TABLE jobs ALTER payload TYPE jsonb USING to_jsonb(payload)");
     Claiming claiming(database(), jobs());
-    expect_small_claims([&] { return claiming.claim(100); });
+    expect_small_claims([&] { return claiming.send({100, {}, filter()}); });
 }
 
 }} // namespace rowq::test

@@ -1,6 +1,6 @@
 // Drives an Intake and the rules of both consumers through random schedules against a model of a table and its workers.
-#include "core/engine/consume/loops/session_consumer.hpp"
 #include "core/engine/consume/schedule/round_rules.hpp"
+#include "core/engine/consume/schedule/session_rules.hpp"
 
 #include <gtest/gtest.h>
 
@@ -122,9 +122,8 @@ private:
             intake_.release_overdue(now_);
             for (const auto& job : intake_.jobs.take_releases()) release(job);
             budget_.post(intake_.member_id, intake_.demand(rules_.prefetch(), now_));
-            const Time claim_due = config_.holds_sessions
-                                       ? SessionConsumer::next_claim(intake_, now_)
-                                       : rules_.claim_due(now_);
+            const Time claim_due = config_.holds_sessions ? SessionRules(intake_).claim_due(now_)
+                                                          : rules_.claim_due(now_);
             if (intake_.next_start() <= now_) {
                 start(intake_.start_task(now_));
             } else if (claim_due <= now_) {
@@ -223,7 +222,7 @@ private:
             return later(commit);
         }
         std::optional<Claim> chained;
-        if (SessionConsumer::expects_next_job(intake_, now_))
+        if (SessionRules(intake_).claims_with_settlement(now_))
             chained = intake_.begin_claim_with_settlement();
         later([=, this] {
             commit();

@@ -46,7 +46,7 @@ TEST_F(Rounds, wait_for_most_workers_or_the_next_poll_under_steady_traffic) {
     for (int i = 0; i < 5; ++i) finish_one();
     EXPECT_FALSE(one.wants_claim());
     EXPECT_EQ(rules.claim_size(now), 5U) << "for a round that starts anyway";
-    EXPECT_EQ(one.intake.pacer.next_poll(now).value().wait, QueuePacer::pace);
+    EXPECT_EQ(one.intake.pacer.next_poll(now).value().wait, tuning::pace);
     finish_one();
     EXPECT_EQ(one.begin_claim().limit, 6U);
 }
@@ -98,6 +98,7 @@ TEST_F(Rounds, prefetch_at_most_1000_jobs_and_16_megabytes) {
     one.run_time = 1ns;
     for (int i = 0; i < 5'000; ++i) one.wants_claim() ? void(one.fill()) : one.finish(one.start());
     EXPECT_EQ(rules.prefetch(), 1'000U);
+    EXPECT_EQ(one.intake.begin_claim(1, 0, now).max_bytes, 16U << 20U);
     one.intake.recent.record_claim(8, 8U << 20U);
     EXPECT_EQ(rules.prefetch(), 16U);
 }

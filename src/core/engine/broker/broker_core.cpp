@@ -553,7 +553,7 @@ Health BrokerCore::health() const {
     if (health.state != Health::State::running)
         problems.push_back(fmt::format("the broker is {}", to_string(health.state)));
     if (!started_) return health;
-    std::vector<consume::Consumer::Status> consumers;
+    std::vector<consume::SubscriptionStatus> consumers;
     for (const auto& consumer : consumers_) consumers.push_back(consumer->status());
     std::map<std::string_view, std::size_t> stuck_by_pool;
     for (const auto& status : consumers)

@@ -45,8 +45,6 @@ inline void append_claim(ClaimCalls& calls, const sql::ClaimQuery& claim, const 
     calls.push_back(query::bind(last, inputs));
 }
 
-inline constexpr std::size_t max_claim_bytes = 16U << 20U;
-
 // Which of a queue's due jobs one claim may take. The default is all of them. Lists
 // are encoded by Dialect::list_of(), and an empty string stands for an empty list.
 struct Filter {
@@ -60,7 +58,7 @@ struct Filter {
     // earlier, so that it never claims a job that the subscription still holds.
     Timestamp oldest_lease = Timestamp::max();
     // Once it has this much data, a claim of leases or file locks takes no further job, and counts as full.
-    std::size_t max_bytes = max_claim_bytes;
+    std::size_t max_bytes = SIZE_MAX;
 
     // The filter for the rest of a claim that already has `bytes`.
     [[nodiscard]] Filter after(std::size_t bytes) const {

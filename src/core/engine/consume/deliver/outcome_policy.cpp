@@ -1,6 +1,7 @@
 #include "core/engine/consume/deliver/outcome_policy.hpp"
 
 #include "core/engine/consume/deliver/job_policy.hpp"
+#include "core/engine/consume/schedule/tuning.hpp"
 #include "core/engine/notify/table_poll.hpp"
 #include "core/foundation/base/backoff.hpp"
 #include "core/storage/db/errors.hpp"
@@ -180,12 +181,11 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
 
 // A job that has crashed even as a suspect is probably a culprit. If it came first after each restart, no other job
 // would finish until it is dead. So each process leaves it in its place for its backoff. The wait is kept in memory,
-// so it must be short, and does not apply to programs that may end as soon as they find no job.
+// so it does not apply to programs that may end as soon as they find no job.
 bool OutcomePolicy::backs_off_after_crash(const Job& job) {
-    constexpr std::chrono::microseconds max_wait = std::chrono::seconds(10);
     if (job.crashes() <= suspect_crashes || options_.inbox || config_.only_job) return false;
     Backoff backoff = policies_.of(job.content).backoff;
-    backoff.max = std::min(backoff.max, max_wait);
+    backoff.max = std::min(backoff.max, tuning::max_crash_backoff);
     return delivery_history_.delay_once(
         job, backoff.delay(job.crashes(), queue_.timeline.jitter()));
 }

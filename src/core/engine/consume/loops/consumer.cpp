@@ -168,14 +168,13 @@ bool Consumer::wait_for_work(Worker& worker) {
     for (Time now = idle_since;; now = queue_.timeline.now()) {
         intake_.release_overdue(now);
         post_demand(now);
-        plan_late_idle_report();
         if (intake_.jobs.has_releases()) {
             const auto jobs = intake_.jobs.take_releases();
             unlocked(worker, [&] { completer_.release(jobs); });
         } else if (intake_.is_stopping()) {
             announce(now);
             return false;
-        } else if (const auto inspection = std::exchange(inspection_, std::nullopt)) {
+        } else if (const auto inspection = idle_.take_inspection()) {
             unlocked(worker, [&] { inspect_queue(*inspection); });
         } else if (const Time due = next_work(now); due > now) {
             worker.handler_mask.reset();
@@ -218,54 +217,25 @@ Claim Consumer::prepared(Claim claim, Time now) {
 
 void Consumer::end_claim(const Claim& claim, Claimer::Reply reply, Time now) {
     has_claimed_ = true;
-    is_idle_after_jobs_ = false;
     post_demand(now); // so that the budget knows which workers are free
     if (auto* claimed = std::get_if<Claimed>(&reply)) {
         const bool found_jobs = !claimed->jobs.empty() || !claimed->rejected.empty();
         if (claimed->full) had_full_claim_ = true;
-        if (found_jobs) has_reported_idle_ = false;
         intake_.claim_succeeded(claim, std::move(*claimed), now);
         intake_.restrict(admission_.restrictions(now));
         wakeups_.claim_returned(found_jobs, now);
-        if (!found_jobs && intake_.held_until() == Time::max()) plan_inspection(claim);
+        idle_.claim_returned(claim, found_jobs);
     } else {
         intake_.claim_failed(claim, std::get<ClaimFailure>(reply), now);
+        idle_.claim_failed();
     }
     if (intake_.pacer.expects_jobs() && intake_.load(now) == Intake::Load::full)
         context_.on_full(*this);
     context_.on_claim(intake_.pacer.next_poll(now));
 }
 
-void Consumer::plan_inspection(const Claim& claim) {
-    const bool idle = intake_.is_idle();
-    is_idle_after_jobs_ = !idle;
-    const bool looks = !claim.is_paced || config_.options->drain || inspector_.is_due(true);
-    const bool has_become_idle = idle && !std::exchange(has_reported_idle_, true);
-    if (looks || has_become_idle) inspection_ = {idle, looks, intake_.pacer.epoch()};
-}
-
-// No further claim may come that would report it, because polls only ask.
-void Consumer::plan_late_idle_report() noexcept {
-    if (!is_idle_after_jobs_ || !intake_.is_idle() || intake_.pacer.expects_jobs()) return;
-    if (inspection_ || has_reported_idle_) return;
-    has_reported_idle_ = true;
-    inspection_ = {.idle = true, .looks_at_rows = false, .epoch = intake_.pacer.epoch()};
-}
-
-// Reports rows that no claim can take. If the subscription is idle, also reports that, and checks whether a drain
-// is complete.
-void Consumer::inspect_queue(Inspection inspection) try {
-    const auto [idle, looks_at_rows, epoch] = inspection;
-    if (idle) reporter_.report({.type = BrokerEvent::Type::idle});
-    if (!looks_at_rows) return;
-    const auto filter = delivery_history_.filter();
-    inspector_.inspect(filter);
-    if (!idle || !config_.options->drain || !inspector_.is_drained(filter)) return;
-    Lock lock(mutex_);
-    if (!intake_.pacer.mark_drained(epoch)) return;
-    if (outlet_) outlet_->signal(queue_.timeline.now());
-    lock.unlock();
-    context_.on_drained();
+void Consumer::inspect_queue(const IdleDetector::Inspection& inspection) try {
+    if (idle_.inspect(inspection)) context_.on_drained();
 } catch (...) {
     report_unless_stopping(reporter_.to_error(std::current_exception(), "inspecting the queue"));
 }
@@ -294,8 +264,7 @@ void Consumer::wake_threads(Time now) noexcept {
     if (!has_started_) return;
     announce(now);
     if (intake_.is_stopping()) return;
-    plan_late_idle_report();
-    const bool has_chores = inspection_ || intake_.jobs.has_releases() ||
+    const bool has_chores = idle_.has_inspection() || intake_.jobs.has_releases() ||
                             intake_.jobs.ready_tasks() > intake_.share().max_ready;
     workers_.dispatch(has_chores ? now : next_work(now), now, unlocked_workers_);
 }
@@ -391,49 +360,9 @@ bool Consumer::change_gate(const std::function<bool()>& change) {
     return true;
 }
 
-Consumer::Status Consumer::status() const {
-    Status status{
-        {queue_.table.name(), queue_.subscription(), config_.options->workers},
-        {},
-        delivery_history_.skipped()};
-    auto& health = status.health;
-    health.settlement_error = delivery_history_.settlement_error();
-    if (const auto& read = config_.options->destination_error) health.destination_error = read();
-    if (!health.destination_error.empty())
-        status.problems.push_back({"destination_unavailable", health.destination_error});
-    constexpr std::size_t max_jobs = 50;
-    for (const auto& [id, error] : delivery_history_.rejections(max_jobs))
-        status.problems.push_back({"settlement_rejected", error, {}, id});
-    for (const auto& [id, error] : claims_->skipped_rows().reasons(max_jobs))
-        status.problems.push_back({"claim_rejected", error, {}, id});
-    const std::lock_guard lock(mutex_);
-    if (intake_.jobs.suspects.is_slot_taken())
-        status.problems.push_back(
-            {"suspect_running", "runs a suspect, and starts no other beside it yet"});
-    status.started = intake_.jobs.started();
-    std::size_t free = std::min(
-        intake_.free_workers(), budget_->free_workers()); // of a receiver: what its callers ask for
-    if (inbox_ != nullptr && health.workers == Inbox::unknown_workers)
-        health.workers = std::max<std::size_t>(intake_.running() + free, 1);
-    else if (inbox_ != nullptr)
-        free = health.workers - std::min(health.workers, intake_.running());
-    health.busy = health.workers - free;
-    health.in_flight = intake_.jobs.size();
-    health.stuck = static_cast<std::size_t>(
-        std::ranges::count_if(status.started, [](const auto& job) { return as_job(job).stuck(); }));
-    status.blocked = health.stuck > 0 && health.stuck == status.started.size() &&
-                     (health.busy == health.workers || config_.reads_one_fifo_group());
-    if (config_.options->worker_pool) {
-        health.worker_pool = config_.options->worker_pool.value().name;
-        health.busy = health.workers - std::min(free, budget_->free_workers());
-        status.pool_size = budget_->size();
-        if (health.stuck == status.started.size() && health.stuck > 0)
-            status.stuck_workers = intake_.running();
-    }
-    health.paused = admission_.paused();
-    // A consumer that cannot claim now would keep an old error indefinitely.
-    if (!health.paused && health.busy < health.workers) health.error = claim_errors_.current();
-    return status;
+SubscriptionStatus Consumer::status() const {
+    return read_status(
+        {config_, queue_, shared_, *claims_, admission_, claim_errors_, delivery_history_});
 }
 
 JobList Consumer::started_jobs() const {

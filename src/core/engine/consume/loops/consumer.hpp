@@ -8,13 +8,13 @@
 #include "core/engine/consume/deliver/task_runner.hpp"
 #include "core/engine/consume/loops/claim_errors.hpp"
 #include "core/engine/consume/loops/claimer.hpp"
+#include "core/engine/consume/loops/idle_detector.hpp"
 #include "core/engine/consume/loops/outlet.hpp"
 #include "core/engine/consume/loops/queue_inspector.hpp"
+#include "core/engine/consume/loops/subscription_status.hpp"
 #include "core/engine/consume/loops/wakeups.hpp"
 #include "core/engine/consume/loops/worker_threads.hpp"
 #include "core/foundation/platform/threads.hpp"
-
-#include <rowq/health.hpp>
 
 #include <atomic>
 #include <chrono>
@@ -75,16 +75,7 @@ public:
     // releases the jobs that have not started.
     bool change_gate(const std::function<bool()>& change);
 
-    struct Status {
-        SubscriptionHealth health;
-        JobList started;
-        std::vector<Id> skipped;       // undecodable jobs that claims leave out
-        bool blocked = false;          // no job can start until a stuck one ends
-        std::size_t pool_size = 0;     // of its shared pool, if any
-        std::size_t stuck_workers = 0; // its busy workers, if all its jobs are stuck
-        std::vector<WorkerProblem> problems = {};
-    };
-    [[nodiscard]] Status status() const;
+    [[nodiscard]] SubscriptionStatus status() const;
     [[nodiscard]] JobSupervisor& supervisor() noexcept { return supervisor_; }
     [[nodiscard]] admission::Admission& admission() noexcept { return admission_; }
     [[nodiscard]] Wakeups& wakeups() noexcept { return wakeups_; }
@@ -188,22 +179,13 @@ private:
         Lock& lock_;
     };
 
-    // A claim has found nothing. `idle`: no job was in flight either.
-    struct Inspection {
-        bool idle;
-        bool looks_at_rows;
-        WakeEpoch epoch;
-    };
-
     [[nodiscard]] claim::ClaimCallbacks claim_callbacks();
     [[nodiscard]] const sql::Statement* poll_question() const;
     void limit_workers(std::size_t usable);
     void run_worker();
     void announce(Time now) noexcept;
     void wake_threads(Time now) noexcept;
-    void plan_inspection(const Claim& claim);
-    void plan_late_idle_report() noexcept;
-    void inspect_queue(Inspection inspection);
+    void inspect_queue(const IdleDetector::Inspection& inspection);
     void report_unless_stopping(const Error& error) const;
     [[nodiscard]] JobList started_jobs() const;
 
@@ -244,11 +226,9 @@ protected:
 private:
     std::condition_variable changed_;
     std::size_t unlocked_workers_ = 0; // inside unlocked()
-    std::optional<Inspection> inspection_;
     bool has_started_ = false, has_claimed_ = false;
-    bool has_reported_idle_ = false;  // since it last found a job
-    bool is_idle_after_jobs_ = false; // the last claim found nothing, but jobs were in flight
     const SharedIntake shared_{mutex_, intake_, [this](Time now) { dispatch(now); }};
+    IdleDetector idle_{shared_, queue_, inspector_, delivery_history_, reporter_};
     Wakeups wakeups_;
     std::optional<Outlet> outlet_; // with an inbox
 };

@@ -81,8 +81,8 @@ std::unique_ptr<claim::SharedClaim> RoundConsumer::share(const Claim& claim) {
 
 // After a claim that has failed or was slow, the next goes alone. So only the queue at fault stays affected.
 void RoundConsumer::finish_claim(const Claim& claim, Claimer::Reply reply, Time now) {
-    claims_alone_ = std::holds_alternative<ClaimFailure>(reply) ||
-                    now - claim_began_ > RoundRules::max_ack_wait;
+    claims_alone_ =
+        std::holds_alternative<ClaimFailure>(reply) || now - claim_began_ > tuning::max_ack_wait;
     end_claim(claim, std::move(reply), now);
 }
 

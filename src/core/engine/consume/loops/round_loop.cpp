@@ -4,12 +4,6 @@
 #include <utility>
 
 namespace rowq::detail::consume {
-namespace {
-
-// Keeps a transaction short if hundreds of queues are woken at once. The others follow in further rounds.
-constexpr std::size_t max_shared_claims = 32;
-
-} // namespace
 
 // A subscription has one claim at a time, which bounds the number of threads.
 RoundLoop::RoundLoop(const BrokerContext& context, ThreadPool& threads)
@@ -81,7 +75,7 @@ RoundLoop::Round RoundLoop::plan(Time now) {
         if (tasks == 0 || !consumer->can_share_claim()) continue;
         const Claim claim = consumer->start_claim(tasks, now);
         round.claims.push_back({consumer, claim, consumer->share(claim)});
-        if (round.claims.size() == max_shared_claims) break;
+        if (round.claims.size() == tuning::max_shared_claims) break;
     }
     round.shares_acks = !round.claims.empty() && !round.acks.empty() && now >= acks_apart_until_;
     return round;
@@ -123,12 +117,11 @@ void RoundLoop::send_together(Round& round) const {
     for (auto& part : round.claims) part.shared.reset();
 }
 
-// Acks can be slow too, as through a trigger. They then go apart, so that they delay claims for a twentieth of the
-// time at most.
+// Acks can be slow too, as through a trigger. They then go apart for a while.
 void RoundLoop::finish(Round& round, Lock& lock) {
     const Time now = timeline_.now();
-    if (const auto time = now - round.began; round.shares_acks && time > RoundRules::max_ack_wait)
-        acks_apart_until_ = now + 20 * time;
+    if (const auto time = now - round.began; round.shares_acks && time > tuning::max_ack_wait)
+        acks_apart_until_ = now + tuning::acks_apart_factor * time;
     for (auto& part : round.claims)
         part.consumer->finish_claim(part.claim, std::move(part.reply), now);
     for (auto& part : round.claims) part.consumer->dispatch(now);

@@ -46,26 +46,12 @@ void SessionConsumer::settle_and_claim(Worker& worker, Run run) {
 
 bool SessionConsumer::can_claim_with_settlement(const Run& run) const {
     return !run.finished.empty() && job_of(run.finished[0]).decision().outcome &&
-           expects_next_job(intake_, queue_.timeline.now()) && claimer_.can_share_round_trip();
+           rules_.claims_with_settlement(queue_.timeline.now()) && claimer_.can_share_round_trip();
 }
 
 SessionConsumer::Time SessionConsumer::next_work(Time now) const noexcept {
     if (claimer_.waits_for_batches() && intake_.claims() > 0) return next_start();
-    return std::min(next_start(), next_claim(intake_, now));
-}
-
-// Each job that is found makes room for two claims: one in place of its own, and one more.
-SessionConsumer::Time SessionConsumer::next_claim(const Intake& intake, Time now) noexcept {
-    if (intake.claims() >= intake.pacer.max_claims()) return Time::max();
-    if (intake.next_claim() > now) return intake.next_claim();
-    return intake.claimable(0) > 0 || intake.drains_without_workers() ? now : Time::max();
-}
-
-// The worker must be sure to keep its place, so the pool must have no other member and miss no worker.
-bool SessionConsumer::expects_next_job(const Intake& intake, Time now) noexcept {
-    if (intake.budget.is_shared() || intake.budget.lacks_workers()) return false;
-    if (intake.jobs.batches() || intake.jobs.ready_tasks() > 0) return false;
-    return intake.pacer.has_backlog() && intake.next_claim() <= now;
+    return std::min(next_start(), rules_.claim_due(now));
 }
 
 } // namespace rowq::detail::consume

@@ -5,11 +5,11 @@
 #pragma once
 
 #include "core/engine/consume/loops/consumer.hpp"
+#include "core/engine/consume/schedule/session_rules.hpp"
 
 namespace rowq::detail::consume {
 
-// A wake-up or a poll sends one worker to claim. Each worker that finds a job lets two more try, so a backlog soon
-// occupies all. A worker that finds nothing gives its connection back.
+// A worker that finds nothing gives its connection back.
 class SessionConsumer final : public Consumer {
 public:
     SessionConsumer(
@@ -17,10 +17,6 @@ public:
         std::shared_ptr<WorkerBudget> budget)
         : Consumer(config, std::move(queue), std::move(context), std::move(budget)) {}
     ~SessionConsumer() override { join(); }
-
-    // Its two decisions, without I/O: when a free worker claims, and whether a busy one claims as it settles.
-    [[nodiscard]] static Time next_claim(const Intake& intake, Time now) noexcept;
-    [[nodiscard]] static bool expects_next_job(const Intake& intake, Time now) noexcept;
 
 private:
     void work(Worker& worker) override;
@@ -32,6 +28,8 @@ private:
     [[nodiscard]] bool can_claim_with_settlement(const Run& run) const;
 
     void start_claiming() override { workers_.start_worker(); }
+
+    const SessionRules rules_{intake_};
 };
 
 } // namespace rowq::detail::consume

@@ -17,8 +17,8 @@ void Wakeups::wake_locked() {
 // A due time that the database's clock has set may lie slightly in the future of the host's. So a wake-up that
 // finds nothing is followed by one more claim.
 void Wakeups::claim_returned(bool found_jobs, runtime::Time now) {
-    constexpr std::chrono::milliseconds clock_skew{100};
-    if (std::exchange(expects_job_, false) && !found_jobs) intake_.pacer.claim_by(now + clock_skew);
+    if (std::exchange(expects_job_, false) && !found_jobs)
+        intake_.pacer.claim_by(now + tuning::clock_skew);
     intake_.pacer.claim_by(history_.next_expiry());
 }
 

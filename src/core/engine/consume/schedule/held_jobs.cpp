@@ -1,23 +1,16 @@
 #include "core/engine/consume/schedule/held_jobs.hpp"
 
+#include "core/engine/consume/schedule/tuning.hpp"
+
 #include <algorithm>
 #include <utility>
 
 namespace rowq::detail::consume {
-namespace {
-
-// How long a pending release holds up other work. It needs a limit because another session's lock can
-// block a release indefinitely.
-constexpr std::chrono::seconds max_release_wait{1};
-// Nothing is prefetched for this long after a claim has found a last attempt, because more may follow.
-constexpr std::chrono::seconds prefetch_pause{1};
-
-} // namespace
 
 bool HeldJobs::admit(const JobList& jobs, std::size_t free_workers, Time start_by, Time now) {
     if (jobs.empty()) return true;
     if (std::ranges::any_of(jobs, &ScheduledJob::is_last_attempt))
-        no_prefetch_until_ = now + prefetch_pause;
+        no_prefetch_until_ = now + tuning::prefetch_pause;
     may_prefetch_ = config_.has_spare_attempts && now >= no_prefetch_until_;
 
     const std::size_t rejected_before = rejected_.size();
@@ -73,7 +66,7 @@ void HeldJobs::reject(std::span<const JobPtr> jobs, Time now) {
     for (const auto& job : jobs) {
         add_for_release(job);
         rejected_.insert(job.get());
-        rejected_deadline_ = now + max_release_wait;
+        rejected_deadline_ = now + tuning::max_release_wait;
         suspects.rejected(*job);
     }
 }

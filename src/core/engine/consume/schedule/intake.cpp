@@ -1,25 +1,10 @@
 #include "core/engine/consume/schedule/intake.hpp"
 
-#include "core/engine/claim/queue.hpp"
-
 #include <algorithm>
 #include <utility>
 
 namespace rowq::detail::consume {
 namespace {
-
-// Claims stop while this many settlements are uncommitted, which bounds the reruns after a crash.
-// One batch never stops them, so that its settlement and the next claim can overlap.
-constexpr std::size_t max_settling = 2'000;
-// A job that has waited this long for a worker is released for other processes.
-constexpr std::chrono::seconds max_wait_for_worker{1};
-// Nothing announces that another subscription has left the SuspectSlot, so one that has left suspects
-// looks again this often.
-constexpr std::chrono::seconds suspect_poll_interval{1};
-// A claim ends with the job that takes it to this size. A batch may be larger, because its size is the user's choice.
-constexpr std::size_t max_batch_bytes = 64U << 20U;
-// How long a claim or settlement that does not return keeps the workers of a pool waiting.
-constexpr std::chrono::seconds max_reservation{3};
 
 constexpr std::size_t saturating_sub(std::size_t a, std::size_t b) { return a - std::min(a, b); }
 
@@ -41,9 +26,9 @@ std::size_t Intake::free_workers() const noexcept {
     return jobs.batches() ? free : std::min(free, free_slots());
 }
 
-// How many more tasks it can take.
+// How many more tasks it can take. One batch never stops claims, so that its settlement and the next claim can overlap.
 std::size_t Intake::capacity(std::size_t prefetch) const noexcept {
-    if (jobs.count(DeliveryPhase::settling) > std::max(max_settling - 1, jobs.batch_size()))
+    if (jobs.count(DeliveryPhase::settling) > std::max(tuning::max_settling - 1, jobs.batch_size()))
         return 0;
     if (config.single_fifo_group) return jobs.empty() && all_claims() == 0 ? 1 : 0;
     std::size_t tasks = free_workers() + prefetch;
@@ -54,7 +39,7 @@ std::size_t Intake::capacity(std::size_t prefetch) const noexcept {
 // A subscription wants tasks even while its next claim has to wait for the current one, and a FIFO group keeps its
 // worker while its job is settled. Otherwise a less urgent queue would take the workers meanwhile.
 Demand Intake::demand(std::size_t prefetch, Time now) const noexcept {
-    const bool claim_hangs = claims_ > 0 && now >= last_claim_ + max_reservation;
+    const bool claim_hangs = claims_ > 0 && now >= last_claim_ + tuning::max_reservation;
     Demand demand{
         .running = running(),
         .ready = jobs.ready_tasks(),
@@ -65,7 +50,7 @@ Demand Intake::demand(std::size_t prefetch, Time now) const noexcept {
 
     const bool group_settles = config.single_fifo_group &&
                                jobs.count(DeliveryPhase::settling) > 0 &&
-                               now < last_settlement_ + max_reservation;
+                               now < last_settlement_ + tuning::max_reservation;
     demand.wanted = group_settles ? 1 : capacity(prefetch);
     // A retry will probably fail again, and must not hold up the others.
     if (pacer.is_failing()) demand.wanted = std::min<std::size_t>(demand.wanted, 1);
@@ -94,8 +79,8 @@ void Intake::stop() {
 }
 
 std::size_t Intake::max_claim() const noexcept {
-    const std::size_t bytes =
-        config.batch_bytes.value_or(jobs.batches() ? max_batch_bytes : claim::max_claim_bytes);
+    const std::size_t bytes = config.batch_bytes.value_or(
+        jobs.batches() ? tuning::max_batch_bytes : tuning::max_claim_bytes);
     const bool fills_batch = jobs.batches() && !config.batch_bytes;
     return std::min(
         fills_batch ? recent.jobs_that_fit(bytes) : recent.max_claim(bytes),
@@ -112,8 +97,9 @@ Claim Intake::new_claim(std::size_t tasks, std::size_t limit) noexcept {
         .limit = limit,
         .suspects_above = suspects_above,
         .seeks_suspect = seeks,
-        .max_bytes = jobs.batches() ? std::max(max_batch_bytes, config.batch_bytes.value_or(0))
-                                    : claim::max_claim_bytes,
+        .max_bytes = jobs.batches()
+                         ? std::max(tuning::max_batch_bytes, config.batch_bytes.value_or(0))
+                         : tuning::max_claim_bytes,
         .epoch = pacer.epoch(),
         .jobs_done = jobs.count(DeliveryPhase::done),
         .restrictions_version = restrictions_.version};
@@ -172,7 +158,7 @@ void Intake::claim_succeeded(const Claim& claim, Claimed claimed, Time now) {
     // A claim that has stopped short of both its limit and the end of the queue goes on at once.
     if (full && found.size() < claim.limit) pacer.wake();
     if (claimed.rescan_at) pacer.claim_by(*claimed.rescan_at);
-    if (jobs.suspects.are_left()) pacer.claim_by(now + suspect_poll_interval);
+    if (jobs.suspects.are_left()) pacer.claim_by(now + tuning::suspect_poll_interval);
     held_until_ = claimed.limited_until.value_or(claimed.rescan_at.value_or(Time::max()));
 
     wakes_when_job_done_ |= claimed.blocked;
@@ -231,7 +217,7 @@ void Intake::job_done(ScheduledJob& job, Feedback feedback, Time now) {
 void Intake::release_stale(Time now) {
     if (jobs.suspects.end_head_start(now)) pacer.wake();
     const std::size_t ready = jobs.ready_tasks();
-    jobs.release_stale(now - max_wait_for_worker, now);
+    jobs.release_stale(now - tuning::max_wait_for_worker, now);
     if (jobs.ready_tasks() == ready) return;
     recent.forget();
     callers.standing = 0;

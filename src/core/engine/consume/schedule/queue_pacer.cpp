@@ -1,30 +1,8 @@
 #include "core/engine/consume/schedule/queue_pacer.hpp"
 
-#include "core/foundation/base/backoff.hpp"
-
 #include <algorithm>
 
 namespace rowq::detail::consume {
-namespace {
-
-using namespace std::chrono_literals;
-
-// A claim can also fail because the pool is still backing off. The two delays add up, and together
-// they must let work resume within 5 s of a failover.
-constexpr Backoff claim_backoff{100ms, 3s};
-constexpr Backoff settlement_backoff{100ms, 5s};
-// The first pause after a conflict is shorter, because the other transaction has made progress.
-constexpr Backoff conflict_backoff{25ms, 5s};
-// Keeps a backoff under a second, so that work resumes soon after a failover.
-constexpr int max_doublings_in_failover = 3;
-
-// Traffic has ended after this many poll intervals without a job.
-constexpr int quiet_intervals = 5;
-constexpr QueuePacer::Duration default_interval = 1s, fastest_pace = 40ms;
-// The fleet of the benchmarks finds about 3 jobs with each poll, and stays at the usual pace.
-constexpr double jobs_per_poll = 5;
-
-} // namespace
 
 // The upper bound keeps multiples of the interval from overflowing.
 QueuePacer::QueuePacer(std::chrono::milliseconds poll_interval, std::uint32_t seed) noexcept
@@ -75,16 +53,18 @@ void QueuePacer::claim_failed(ClaimFailure failure, Time now) noexcept {
     if (now < retry_at_) return; // concurrent failures count once
     if (failure == ClaimFailure::conflict || failure == ClaimFailure::table_locked) failures_ = 0;
     if (failure == ClaimFailure::read_only)
-        failures_ = std::min(failures_, max_doublings_in_failover);
-    retry_at_ = now + claim_backoff.delay(++failures_, jitter());
+        failures_ = std::min(failures_, tuning::max_doublings_in_failover);
+    retry_at_ = now + tuning::claim_backoff.delay(++failures_, jitter());
 }
 
 void QueuePacer::job_done(Feedback feedback, Time now) noexcept {
     if (feedback == Feedback::acked) pauses_ = 0;
     if (feedback == Feedback::acked || feedback == Feedback::none) return;
     if (now < paused_until_) return; // concurrent failures count once
-    if (feedback == Feedback::failover) pauses_ = std::min(pauses_, max_doublings_in_failover);
-    const auto& backoff = feedback == Feedback::conflict ? conflict_backoff : settlement_backoff;
+    if (feedback == Feedback::failover)
+        pauses_ = std::min(pauses_, tuning::max_doublings_in_failover);
+    const auto& backoff =
+        feedback == Feedback::conflict ? tuning::conflict_backoff : tuning::settlement_backoff;
     paused_until_ = now + backoff.delay(++pauses_, jitter());
 }
 
@@ -93,30 +73,33 @@ QueuePacer::Time QueuePacer::next_claim() const noexcept {
 }
 
 void QueuePacer::set_process_rate(double jobs_per_second) noexcept {
-    const auto wait = 1.0s * jobs_per_poll / std::max(jobs_per_second, 1.0);
-    own_pace_ = std::clamp(std::chrono::duration_cast<Duration>(wait), fastest_pace, pace);
+    const auto wait =
+        std::chrono::duration<double>(tuning::jobs_per_poll) / std::max(jobs_per_second, 1.0);
+    own_pace_ =
+        std::clamp(std::chrono::duration_cast<Duration>(wait), tuning::fastest_pace, tuning::pace);
 }
 
 bool QueuePacer::has_traffic(Time now) const noexcept {
     const auto interval =
-        notifications_ == Notifications::are_missing ? interval_ : default_interval;
-    return found_jobs_at_ && now < *found_jobs_at_ + quiet_intervals * interval;
+        notifications_ == Notifications::are_missing ? interval_ : tuning::default_poll_interval;
+    return found_jobs_at_ && now < *found_jobs_at_ + tuning::quiet_intervals * interval;
 }
 
 // Paused notifications would have announced a job at once, so even a long interval must not delay it. Where there
-// are none, the interval is the user's choice between cost and delay, and traffic is polled five times as often.
+// are none, the interval is the user's choice between cost and delay, and traffic is polled more often.
 QueuePacer::Duration QueuePacer::poll_wait(Time now) const noexcept {
-    if (has_poll_failed_) return default_interval;
+    if (has_poll_failed_) return tuning::default_poll_interval;
     if (notifications_ == Notifications::are_paused)
-        return std::min(interval_, has_traffic(now) ? own_pace_ : pace);
+        return std::min(interval_, has_traffic(now) ? own_pace_ : tuning::pace);
     if (notifications_ == Notifications::arrive || !has_traffic(now)) return interval_;
-    const auto scaled = interval_ / 5 * (1.0 * own_pace_ / pace);
+    const auto scaled = interval_ / tuning::polls_per_interval * (1.0 * own_pace_ / tuning::pace);
     return std::min(
-        interval_, std::max(std::chrono::duration_cast<Duration>(scaled), fastest_pace));
+        interval_, std::max(std::chrono::duration_cast<Duration>(scaled), tuning::fastest_pace));
 }
 
 bool QueuePacer::is_paced(Time now) const noexcept {
-    return notifications_ != Notifications::arrive && has_traffic(now) && poll_wait(now) <= pace;
+    return notifications_ != Notifications::arrive && has_traffic(now) &&
+           poll_wait(now) <= tuning::pace;
 }
 
 bool QueuePacer::can_await_poll(Time now) const noexcept {

@@ -2,6 +2,7 @@
 // claim, and otherwise when to poll.
 #pragma once
 
+#include "core/engine/consume/schedule/tuning.hpp"
 #include "core/foundation/runtime/timeline.hpp"
 
 #include <algorithm>
@@ -36,10 +37,6 @@ public:
     using Duration = std::chrono::microseconds;
     using WakeEpoch = std::uint64_t; // counts wake-ups
 
-    // The time between polls that take the place of notifications. It is a little shorter than the time for
-    // which an ack may wait for a round.
-    static constexpr Duration pace = std::chrono::milliseconds(220);
-
     // `seed` is for the jitter of the backoff.
     explicit QueuePacer(std::chrono::milliseconds poll_interval, std::uint32_t seed = 1) noexcept;
 
@@ -68,8 +65,9 @@ public:
 
     // How many claims of single jobs may be under way at once. Each job that is found makes room for one more.
     [[nodiscard]] std::size_t max_claims() const noexcept { return max_claims_; }
-    // A few full claims are common under steady traffic too, so they are not yet a backlog.
-    [[nodiscard]] bool has_backlog() const noexcept { return jobs_in_a_row_ > 12; }
+    [[nodiscard]] bool has_backlog() const noexcept {
+        return jobs_in_a_row_ > tuning::backlog_jobs;
+    }
 
     enum class Notifications : std::uint8_t { arrive, are_paused, are_missing };
     [[nodiscard]] Notifications notifications() const noexcept { return notifications_; }
@@ -100,7 +98,7 @@ private:
     [[nodiscard]] double jitter() noexcept;
 
     Duration interval_;
-    Duration own_pace_ = pace;
+    Duration own_pace_ = tuning::pace;
     Notifications notifications_ = Notifications::arrive;
     std::minstd_rand random_;
 

@@ -1,6 +1,8 @@
 // How long a subscription's jobs take and how large they are. Both are known only of those that it has had.
 #pragma once
 
+#include "core/engine/consume/schedule/tuning.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -8,11 +10,11 @@
 
 namespace rowq::detail::consume {
 
-// The mean of the first eight durations, and then an exponential moving average.
+// The mean of the first few durations, and then an exponential moving average.
 class Durations {
 public:
     void record(std::chrono::nanoseconds time) noexcept {
-        count_ = std::min(count_ + 1, 8);
+        count_ = std::min(count_ + 1, tuning::averaged_durations);
         mean_ += (time - mean_) / count_;
         latest_ = time;
     }
@@ -44,29 +46,27 @@ public:
     void record_claim(std::size_t rows, std::size_t bytes) noexcept {
         if (rows == 0) return;
         row_bytes_ = std::max({bytes / rows, row_bytes_ / 2, std::size_t{1}});
-        max_claim_ = std::max(max_claim_, 4 * rows);
+        max_claim_ = std::max(max_claim_, tuning::claim_growth * rows);
     }
 
     // Call when prefetched jobs have waited too long, because the estimates were wrong.
     void forget() noexcept {
         runs = calls = {};
-        max_claim_ = first_claim;
+        max_claim_ = tuning::first_claim;
     }
 
     [[nodiscard]] std::size_t jobs_that_fit(std::size_t bytes) const noexcept {
         return std::max(bytes / row_bytes_, std::size_t{1});
     }
 
-    // Like jobs_that_fit(), but grows only fourfold with each claim, because the first rows may mislead.
+    // Like jobs_that_fit(), but grows only by a factor with each claim.
     [[nodiscard]] std::size_t max_claim(std::size_t bytes) const noexcept {
         return std::min(max_claim_, jobs_that_fit(bytes));
     }
 
 private:
-    static constexpr std::size_t first_claim = 16;
-
     std::size_t row_bytes_ = 1;
-    std::size_t max_claim_ = first_claim;
+    std::size_t max_claim_ = tuning::first_claim;
 };
 
 } // namespace rowq::detail::consume

@@ -3,19 +3,8 @@
 #include <algorithm>
 
 namespace rowq::detail::consume {
-namespace {
 
-using namespace std::chrono_literals;
 using Prefetch = admission::Restrictions::Prefetch;
-
-constexpr std::size_t max_prefetched_jobs = 1'000;
-constexpr std::size_t max_prefetched_bytes = 16U << 20U;
-// A job that starts within this time is as good as claimed for a free worker.
-constexpr std::chrono::microseconds no_delay = 2ms;
-// For this many claimed jobs or acks, a transaction of their own adds little. It then runs beside the other.
-constexpr std::size_t worth_a_transaction = 200;
-
-} // namespace
 
 // These are bounds. They say what is safe, and prefetch() says what is worthwhile.
 std::size_t RoundRules::max_prefetch() const noexcept {
@@ -27,11 +16,14 @@ std::size_t RoundRules::max_prefetch() const noexcept {
     if (config.workers < pool.size() || pool.lacks_workers()) return 0;
 
     std::size_t most = std::min(
-        {max_prefetch_, max_prefetched_jobs, intake_.recent.max_claim(max_prefetched_bytes)});
+        {max_prefetch_, tuning::max_prefetched_jobs,
+         intake_.recent.max_claim(tuning::max_claim_bytes)});
     if (config.max_in_flight && !config.has_receiver)
         most = std::min(most, *config.max_in_flight - config.workers);
     // The queues of a pool take turns claim by claim, so large claims would blur their weights.
-    return pool.is_shared() && !config.has_receiver ? std::min(most, 2 * pool.size()) : most;
+    return pool.is_shared() && !config.has_receiver
+               ? std::min(most, tuning::few_prefetched_jobs * pool.size())
+               : most;
 }
 
 // Under a backlog, it prefetches the jobs that will start within one pace. Otherwise other processes may be idle.
@@ -50,11 +42,13 @@ std::size_t RoundRules::prefetch() const noexcept {
         return durations.fit_into(time, workers);
     };
     if (!intake_.pacer.has_backlog())
-        return is_shared ? 0 : std::min(starts_in(no_delay), max_prefetch());
+        return is_shared ? 0 : std::min(starts_in(tuning::no_delay), max_prefetch());
 
-    std::size_t jobs = starts_in(QueuePacer::pace);
+    std::size_t jobs = starts_in(tuning::pace);
     if (restrictions.prefetch == Prefetch::minimal)
-        jobs = std::max(std::min(jobs, 2 * (workers - 1)), starts_in(no_delay));
+        jobs = std::max(
+            std::min(jobs, tuning::few_prefetched_jobs * (workers - 1)),
+            starts_in(tuning::no_delay));
     return std::min(jobs, max_prefetch());
 }
 
@@ -72,10 +66,11 @@ std::size_t RoundRules::claim_size(Time now) const noexcept {
 }
 
 // Under steady traffic, a claim often fills all free workers. Each would then claim a single job when it is done,
-// so they leave it to the next poll. A worker whose job was short would spend most of its time waiting for polls.
+// so they leave it to the next poll.
 bool RoundRules::leaves_jobs_to_poll() const noexcept {
-    const bool is_mostly_free = intake_.budget.running() <= intake_.budget.usable() / 4;
-    return !is_mostly_free && intake_.recent.runs.latest() > QueuePacer::pace / 4;
+    const bool is_mostly_free =
+        intake_.budget.running() <= intake_.budget.usable() / tuning::workers_per_busy_one;
+    return !is_mostly_free && intake_.recent.runs.latest() > tuning::short_job;
 }
 
 RoundRules::Time RoundRules::claim_due(Time now) const noexcept {
@@ -87,21 +82,22 @@ RoundRules::Time RoundRules::claim_due(Time now) const noexcept {
 
     if (intake_.share().can_await_poll) return leaves_jobs_to_poll() ? Time::max() : now;
 
-    const bool runs_low = room() >= -static_cast<std::int64_t>(prefetch() / 4);
-    return runs_low || size >= worth_a_transaction ? now : Time::max();
+    const auto waiting_jobs = static_cast<std::size_t>(std::max<std::int64_t>(-room(), 0));
+    const bool runs_low = waiting_jobs <= prefetch() / tuning::prefetched_per_left_job;
+    return runs_low || size >= tuning::worth_a_transaction ? now : Time::max();
 }
 
 // An ack waits only if something is likely to share its round.
 RoundRules::Time RoundRules::acks_due(std::size_t count, Time since, Time now) const noexcept {
     if (count == 0) return Time::max();
-    if (count >= worth_a_transaction || !intake_.is_open() ||
+    if (count >= tuning::worth_a_transaction || !intake_.is_open() ||
         intake_.restrictions().settles_at_once)
         return now;
-    const Time deadline = since + max_ack_wait;
+    const Time deadline = since + tuning::max_ack_wait;
     const bool claim_comes = intake_.next_claim() <= deadline;
     const bool poll_comes = shares_transactions_ && intake_.pacer.is_paced(now);
     const bool ack_comes =
-        intake_.recent.runs.fit_into(max_ack_wait, intake_.jobs.started_count()) > 0;
+        intake_.recent.runs.fit_into(tuning::max_ack_wait, intake_.jobs.started_count()) > 0;
     return claim_comes || poll_comes || ack_comes ? deadline : now;
 }
 

@@ -12,8 +12,6 @@ class RoundRules {
 public:
     using Time = runtime::Time;
 
-    static constexpr std::chrono::milliseconds max_ack_wait{250};
-
     // `max_prefetch` and `shares_transactions` are those of claim::DetachedClaims.
     RoundRules(const Intake& intake, std::size_t max_prefetch, bool shares_transactions) noexcept
         : intake_(intake), max_prefetch_(max_prefetch), shares_transactions_(shares_transactions) {}

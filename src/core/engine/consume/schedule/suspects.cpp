@@ -1,21 +1,18 @@
 #include "core/engine/consume/schedule/suspects.hpp"
 
+#include "core/engine/consume/schedule/tuning.hpp"
+
 #include <algorithm>
 
 namespace rowq::detail::consume {
 namespace {
 
-// A suspect's head start after its second crash, and the factor by which that grows with each further one.
-constexpr std::chrono::seconds first_head_start{1};
-constexpr int head_start_growth = 4;
-// How long other suspects wait for a suspect's settlement, and it for their release. A lock can block both.
-constexpr std::chrono::milliseconds max_wait_for_suspect{500};
-
 runtime::Time end_of_head_start(const ScheduledJob& suspect, runtime::Time start) noexcept {
     if (suspect.has_few_attempts() || suspect.crashes() >= crashes_to_run_alone)
         return runtime::never;
-    auto time = first_head_start;
-    for (int crash = suspect_crashes; crash < suspect.crashes(); ++crash) time *= head_start_growth;
+    auto time = tuning::first_head_start;
+    for (int crash = suspect_crashes; crash < suspect.crashes(); ++crash)
+        time *= tuning::head_start_growth;
     return start + time;
 }
 
@@ -50,7 +47,8 @@ void Suspects::rejected(const ScheduledJob& job, bool is_back) noexcept {
 }
 
 Suspects::Time Suspects::earliest_start(const ScheduledJob& job) const noexcept {
-    return &job == holder_ && slot_->exposed > 0 ? admitted_at_ + max_wait_for_suspect : Time{};
+    return &job == holder_ && slot_->exposed > 0 ? admitted_at_ + tuning::max_wait_for_suspect
+                                                 : Time{};
 }
 
 void Suspects::job_started(const ScheduledJob& job, Time now) noexcept {
@@ -59,7 +57,7 @@ void Suspects::job_started(const ScheduledJob& job, Time now) noexcept {
 
 // If the next suspect crashed before the commit, this one would run again.
 void Suspects::job_settling(const ScheduledJob& job, Time now) noexcept {
-    if (&job == holder_) leaves_at_ = now + max_wait_for_suspect;
+    if (&job == holder_) leaves_at_ = now + tuning::max_wait_for_suspect;
 }
 
 void Suspects::job_done(const ScheduledJob& job) noexcept {

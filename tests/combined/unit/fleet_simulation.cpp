@@ -40,11 +40,19 @@ struct Row {
     std::string key;
     std::size_t queue; // numbered across all services
     Time due;
+    Time added;
+    int attempt = 1;
+    bool lease_expired = false;
+    bool is_culprit = false;
+
+    [[nodiscard]] bool is_suspect() const { return lease_expired && attempt > suspect_crashes; }
 };
 
 struct HeldRow final : claim::ClaimedJob {
     HeldRow(Row taken, bool key_is_queue) : ClaimedJob(Content{}), row(std::move(taken)) {
         content.id = row.id;
+        content.attempt = row.attempt;
+        content.lease_expired = row.lease_expired;
         content.queue = key_is_queue ? row.key : "0";
         content.partition_key = row.key;
     }
@@ -69,14 +77,14 @@ struct Process;
 struct Subscriber {
     Subscriber(
         Process& owner, std::int64_t number, std::size_t its_queue, consume::WorkerBudget& budget,
-        const FleetLoad& load)
+        consume::SuspectSlot& slot, const FleetLoad& load)
         : process(owner),
           id(number),
           queue(its_queue),
           planner(planner_config(load)),
           intake(
               {.workers = load.workers, .holds_sessions = !load.leases},
-              {.batch_size = load.planner.batches ? 3U : 1U},
+              {.batch_size = load.planner.batches ? 3U : 1U, .suspect_slot = &slot},
               consume::QueuePacer(1s, static_cast<std::uint32_t>(number) * 7'919U + load.seed),
               budget, budget.join(0, 1, [] {})),
           rules(intake, load.leases ? SIZE_MAX : 0, load.shares_transactions) {
@@ -101,6 +109,10 @@ struct Subscriber {
         intake.pacer.wake();
     }
 
+    [[nodiscard]] bool has_free_worker() const {
+        return intake.budget.free_workers() > 0 && intake.free_workers() > 0;
+    }
+
     Process& process;
     std::int64_t id; // that of its process
     std::size_t queue;
@@ -109,6 +121,9 @@ struct Subscriber {
     consume::RoundRules rules;
     notify::Rota rota{static_cast<std::uint64_t>(id)};
     Time busy_at{};                   // when it last had no free worker, or started a job
+    Time learnt_at{};                 // it has learnt of the jobs that were added until then
+    Time idle_since = Time::max();    // beside one of those
+    int suspects_above = no_attempt;  // of its latest claim
     std::map<std::int64_t, Row> rows; // that it has claimed
     JobList acks;                     // that wait for a round
     Time acks_since{};
@@ -120,11 +135,12 @@ struct Process {
         for (std::size_t i = 0; i < load.queues; ++i) {
             if (i == 0 || !load.shares_pool) budgets.emplace_back(load.workers);
             subscribers.emplace_back(
-                *this, number, service * load.queues + i, budgets.back(), load);
+                *this, number, service * load.queues + i, budgets.back(), suspect_slot, load);
         }
     }
 
     std::size_t service;
+    consume::SuspectSlot suspect_slot;
     std::list<consume::WorkerBudget> budgets;
     std::list<Subscriber> subscribers;
     notify::TrafficMeter traffic;
@@ -145,6 +161,8 @@ public:
         for (std::size_t i = 0; has_backlog() && i < backlog_size(); ++i)
             insert(std::to_string(i % load_.keys), i / load_.keys % all_queues());
         if (load_.has_faults) kill_one();
+        for (std::size_t i = 0; i < load_.culprits; ++i)
+            at(now_ + i * 3s, [this] { add_culprit(); });
         run_until(now_ + load_.warm_up);
         counts_ = {};
         run_until(now_ + load_.measured);
@@ -195,15 +213,22 @@ private:
         return 4 * (load_.keys + load_.processes * load_.workers) * all_queues();
     }
     void insert(std::string key, std::size_t queue) {
-        due_.push_back({++last_id_, std::move(key), queue, has_backlog() ? now_ - 10s : now_});
+        due_.push_back(
+            {++last_id_, std::move(key), queue, has_backlog() ? now_ - 10s : now_, now_});
+    }
+    void add_culprit() {
+        due_.push_front({++last_id_, "0", 0, now_, now_});
+        due_.front().is_culprit = true;
     }
     void arrive() {
         if (!is_fed_) return;
         const std::size_t queue = below(load_.services) * load_.queues +
-                                  static_cast<std::size_t>(last_id_) % load_.queues;
-        insert(std::to_string(below(load_.keys)), queue);
+                                  static_cast<std::size_t>(last_id_) / load_.burst % load_.queues;
+        for (std::size_t i = 0; i < load_.burst; ++i)
+            insert(std::to_string(below(load_.keys)), queue);
         notify([this, queue](Process& process) { hear_job(process, queue); });
-        const std::chrono::duration<double> gap(-std::log(chance()) / load_.jobs_per_second);
+        const std::chrono::duration<double> gap(
+            -std::log(chance()) * static_cast<double>(load_.burst) / load_.jobs_per_second);
         at(now_ + std::chrono::duration_cast<Duration>(gap), [this] { arrive(); });
     }
     [[nodiscard]] const Row* first_due(const Subscriber& one) const {
@@ -215,7 +240,8 @@ private:
         const std::function<bool(const Row&)>& matches) {
         std::size_t taken = 0;
         for (auto row = due_.begin(); row != due_.end() && taken < limit;) {
-            if (row->queue != one.queue || !matches(*row)) {
+            const bool is_skipped = row->is_suspect() && row->attempt > one.suspects_above;
+            if (row->queue != one.queue || is_skipped || !matches(*row)) {
                 ++row;
                 continue;
             }
@@ -239,23 +265,57 @@ private:
     void kill_one() {
         at(now_ + 1ms * below(4'000), [this] {
             if (!is_fed_) return;
-            auto& process =
-                *std::next(processes_.begin(), std::ptrdiff_t(below(processes_.size())));
-            if (std::exchange(process.is_alive, false)) {
-                for (auto& one : process.subscribers) {
-                    for (const auto& job : one.intake.jobs.started()) count_running(job, -1);
-                    at(now_ + lease, [this, &one] {
-                        for (auto& [id, row] : std::exchange(one.rows, {})) put_back(row);
-                    });
-                }
-                start_process(process.service);
-            }
+            kill(*std::next(processes_.begin(), std::ptrdiff_t(below(processes_.size()))));
             kill_one();
         });
     }
+    void kill(Process& process) {
+        if (!std::exchange(process.is_alive, false)) return;
+        for (auto& one : process.subscribers) {
+            for (const auto& job : one.intake.jobs.started()) count_running(job, -1);
+            at(now_ + lease, [this, &one] {
+                for (auto& [id, row] : std::exchange(one.rows, {})) {
+                    row.attempt += load_.leases ? 1 : 0;
+                    row.lease_expired = load_.leases;
+                    put_back(row);
+                }
+            });
+        }
+        start_process(process.service);
+    }
     void put_back(Row row) {
-        row.due = now_;
+        row.due = row.added = now_;
         due_.push_front(std::move(row));
+    }
+
+    // Idle workers
+
+    [[nodiscard]] bool idles_beside_job(const Subscriber& one, Time added_by) const {
+        return load_.limits.empty() && one.has_free_worker() &&
+               std::ranges::any_of(due_, [&](const Row& row) {
+                   return row.queue == one.queue && row.added <= added_by && !row.is_suspect();
+               });
+    }
+    // After a failed claim, the backoff goes first.
+    void note_idle_workers(Subscriber& one) const {
+        if (!one.has_free_worker()) one.busy_at = now_;
+        const bool idles = idles_beside_job(one, one.learnt_at) && !one.intake.pacer.is_failing();
+        one.idle_since = idles ? std::min(one.idle_since, now_) : Time::max();
+    }
+    void learn_of_jobs(Subscriber& one, Time added_by) const {
+        note_idle_workers(one);
+        one.learnt_at = std::max(one.learnt_at, added_by);
+    }
+    // One claim may be under way when the pace has passed, and the next one finds the job.
+    void check_idle_workers(Subscriber& one) const {
+        note_idle_workers(one);
+        const auto claim_time = load_.commit_time + load_.slow_claims + 4 * read_time;
+        require(
+            one.idle_since >= now_ - consume::tuning::pace * 6 / 5 - 2 * claim_time,
+            "a worker idles beside a job that its process has learnt of");
+        require(
+            now_ < one.busy_at + max_idle_time || !idles_beside_job(one, now_ - max_idle_time),
+            "a worker idles beside a job that a poll should have found");
     }
 
     // The services of a process.
@@ -266,11 +326,7 @@ private:
             maintain_accounts(one);
             if (tick % 5 == 0) one.intake.release_stale(now_);
             has_work |= !one.intake.has_no_work();
-            const Row* const row = first_due(one);
-            require(
-                !load_.limits.empty() || row == nullptr ||
-                    now_ < std::max(row->due, one.busy_at) + max_idle_time,
-                "a worker idles beside a job that it could run");
+            check_idle_workers(one);
         }
         if (load_.notifications) count_traffic(process, 0);
         if (tick % 20 == 0) poll_table(process);
@@ -286,6 +342,7 @@ private:
     }
 
     void answer_poll(Subscriber& one) {
+        learn_of_jobs(one, now_);
         if (first_due(one) != nullptr) return one.wake();
         one.intake.poll_found_nothing(one.intake.pacer.epoch(), now_);
     }
@@ -339,9 +396,7 @@ private:
             require(++steps < 10'000, "a thread spins");
             step(process);
         }
-        for (auto& one : process.subscribers) {
-            if (one.intake.budget.free_workers() == 0) one.busy_at = now_;
-        }
+        for (auto& one : process.subscribers) note_idle_workers(one);
         next = std::min(next, std::max(next_early_poll(process), now_));
         if (next >= process.timer && process.timer > now_) return;
         process.timer = next;
@@ -421,7 +476,7 @@ private:
 
     void answer(Subscriber& one, bool has_turn) {
         const auto load = one.intake.load(now_);
-        if (has_turn) one.wake();
+        if (has_turn) learn_of_jobs(one, now_), one.wake();
         if (load == Intake::Load::idle || (load == Intake::Load::full && has_turn))
             announce(one, load == Intake::Load::idle);
     }
@@ -604,18 +659,23 @@ private:
         std::vector<std::pair<consume::Claim, Admitted>> sent;
         for (const auto& [one, tasks] : sizes) {
             const auto claim = one->intake.begin_claim(tasks, one->rules.prefetch(), now_);
+            one->suspects_above = claim.suspects_above;
             sent.emplace_back(claim, fails ? Admitted() : admit(*one, claim, trips));
         }
         if (can_share(*sizes.front().first))
             trips = trips.commits > 0 || !acks.empty() ? Trips{.commits = 1} : Trips{.reads = 1};
-        const Duration latency = account_for(trips) + 10us;
+        Duration latency = account_for(trips) + 10us;
+        if (load_.slow_claims > 0ms && below(4) == 0)
+            latency += std::chrono::duration_cast<Duration>(load_.slow_claims * chance());
         at(now_ + latency, [=, this, &process] {
             if (process.is_alive) end_jobs(acks, false);
         });
         for (std::size_t i = 0; i < sizes.size(); ++i) {
             const auto claimed = to_jobs(std::move(sent[i].second), latency);
             at(now_ + latency, [=, this, one = sizes[i].first, claim = sent[i].first] {
-                if (one->process.is_alive) end_claim(*one, claim, fails ? nullptr : &claimed);
+                if (!one->process.is_alive) return;
+                if (claimed.full) learn_of_jobs(*one, now_ - latency);
+                end_claim(*one, claim, fails ? nullptr : &claimed);
             });
         }
         at(now_ + latency, process, [] {});
@@ -628,6 +688,8 @@ private:
         }
         one.intake.claim_succeeded(claim, *claimed, now_);
         one.intake.restrict(one.planner.restrictions(now_));
+        auto& most_held = counts_.figures.most_held_jobs;
+        most_held = std::max(most_held, one.intake.jobs.size());
         if (one.intake.pacer.expects_jobs() && one.intake.load(now_) == Intake::Load::full)
             announce(one, false);
     }
@@ -654,6 +716,8 @@ private:
         }
         counts_.waits.push_back(
             std::chrono::duration<double, std::milli>(now_ - job.row().due).count());
+        auto& highest = counts_.figures.highest_attempt;
+        if (!job.row().is_culprit) highest = std::max(highest, job.attempt());
         ++counts_.figures.starts_by_key[job.row().key];
         ++counts_.figures.starts_by_service[one.process.service];
         for (const auto part :
@@ -661,13 +725,22 @@ private:
             trace_ = trace_ * 1'099'511'628'211U + static_cast<std::uint64_t>(part);
     }
     void start(Subscriber& one, const JobList& jobs) {
+        for (auto& member : one.process.subscribers) {
+            if (&member.intake.budget == &one.intake.budget) member.idle_since = Time::max();
+        }
         one.busy_at = now_;
         for (const auto& job : jobs) {
             count_running(job, 1);
             record_start(one, job_of(job));
             if (has_backlog()) insert(job_of(job).row().key, one.queue);
         }
-        const auto time = std::chrono::duration_cast<Duration>(load_.job_time * (0.5 + chance()));
+        const Row& row = job_of(jobs.front()).row();
+        if (row.is_culprit && is_fed_)
+            return at(now_ + load_.crash_time, [this, &one] { kill(one.process); });
+        const auto every = static_cast<std::int64_t>(load_.long_job_every);
+        const auto usual = every > 0 && row.id % every == 0 ? load_.long_job_time : load_.job_time;
+        const auto time = std::chrono::duration_cast<Duration>(usual * (0.5 + chance()));
+        if (load_.keeps_deliveries) one.intake.task_finished(jobs, 10us);
         at(now_ + time, one.process, [this, &one, jobs, time] { settle(one, jobs, time); });
     }
 
@@ -680,8 +753,9 @@ private:
             one.intake.task_finished(jobs, handler_time);
         };
         if (!load_.leases) return commit(one, jobs, false, free_worker);
-        free_worker();
-        if (load_.planner.batches) return commit(one, jobs, false, [] {});
+        if (!load_.keeps_deliveries) free_worker();
+        if (load_.planner.batches || jobs.front()->is_suspect())
+            return commit(one, jobs, false, [] {});
         if (one.acks.empty()) one.acks_since = now_;
         one.acks.push_back(jobs.front());
     }

@@ -29,11 +29,19 @@ struct FleetLoad {
     detail::limits::Planner::Config planner = {.can_name_keys = true};
     std::vector<Limit> limits = {}; // of the queue "0"
 
-    double jobs_per_second = 0; // that arrive singly, at random times; 0: an endless backlog
+    double jobs_per_second = 0; // that arrive at random times; 0: an endless backlog
     std::size_t keys = 25;
     Milliseconds job_time{200}; // varies by half
     Milliseconds commit_time{1};
-    bool has_faults = false; // processes are killed, claims fail, and replies are lost
+    bool has_faults = false;        // processes are killed, claims fail, and replies are lost
+    std::size_t long_job_every = 0; // these jobs take `long_job_time`
+    Milliseconds long_job_time{3'000};
+    std::size_t burst = 1;       // how many jobs arrive together
+    Milliseconds slow_claims{0}; // every fourth claim takes up to this much longer
+    bool keeps_deliveries =
+        false;                // handlers return at once, and their jobs end later; needs leases
+    std::size_t culprits = 0; // jobs that crash their process after `crash_time`; need leases
+    Milliseconds crash_time{50};
 
     Milliseconds warm_up{4'000};
     Milliseconds measured{10'000};
@@ -50,11 +58,14 @@ struct FleetFigures {
     double median_wait = 0, p99_wait = 0; // in ms
     std::map<std::string, std::size_t> starts_by_key = {};
     std::map<std::size_t, std::size_t> starts_by_service = {};
-    std::uint64_t trace = 0; // a hash of all starts
+    std::size_t most_held_jobs = 0; // by one subscription
+    int highest_attempt = 0;        // of a job that is no culprit
+    std::uint64_t trace = 0;        // a hash of all starts
 };
 
 // After the measured time, no more jobs arrive, and the fleet finishes its work. Throws std::logic_error if a
-// limit is exceeded, a worker idles beside a job that it could run, a job is left over, or a slot stays taken.
+// limit is exceeded, a job is left over, a slot stays taken, or a worker idles beside a job that it could run. Once
+// its process has learnt of that job, it may idle only for a pace, with its jitter, and the round trips of a claim.
 [[nodiscard]] FleetFigures simulate_fleet(const FleetLoad& load);
 
 } // namespace rowq::test

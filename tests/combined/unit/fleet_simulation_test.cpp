@@ -42,6 +42,11 @@ FleetLoad random_fleet_load(std::uint32_t seed) {
     load.shares_transactions = one_in(2);
     if (load.limits.empty()) load.queues = up_to(3);
     load.shares_pool = one_in(2);
+    if (!load.limits.empty()) return load;
+    if (one_in(2)) load.slow_claims = 1ms * up_to(50);
+    if (one_in(2)) load.long_job_every = 1 + up_to(20);
+    if (load.jobs_per_second > 20 && one_in(2)) load.burst = up_to(12);
+    load.keeps_deliveries = load.leases && !planner.batches && one_in(4);
     return load;
 }
 
@@ -50,7 +55,7 @@ void simulate_random_fleets(std::uint32_t seeds) {
         const auto load = random_fleet_load(seed);
         FleetFigures figures;
         ASSERT_NO_THROW(figures = simulate_fleet(load)) << "seed " << seed;
-        if (load.has_faults || load.jobs_per_second > 0) continue;
+        if (load.has_faults || load.jobs_per_second > 0 || load.long_job_every > 0) continue;
         EXPECT_EQ(figures.starts_by_service.size(), load.services) << "seed " << seed;
         EXPECT_EQ(figures.starts_by_key.size(), load.keys) << "seed " << seed;
     }
@@ -138,6 +143,54 @@ TEST(FleetSimulation, answers_each_notification_at_once_with_one_claim) {
             simulate_fleet({.processes = processes, .jobs_per_second = 3, .measured = 30s});
         EXPECT_LE(figures.p99_wait, 3);
         EXPECT_LE(figures.claims_per_job, 1.2);
+    }
+}
+
+TEST(FleetSimulation, runs_short_jobs_at_once_beside_a_long_one) {
+    const auto figures = simulate_fleet(
+        {.processes = 1,
+         .workers = 2,
+         .notifications = false,
+         .jobs_per_second = 12,
+         .job_time = 5ms,
+         .long_job_every = 60,
+         .burst = 12,
+         .measured = 300s});
+    EXPECT_LE(figures.median_wait, 250);
+}
+
+TEST(FleetSimulation, holds_few_jobs_for_handlers_that_keep_their_deliveries) {
+    const auto figures = simulate_fleet({.processes = 2, .workers = 3, .keeps_deliveries = true});
+    EXPECT_LE(figures.most_held_jobs, 15U);
+    EXPECT_GE(figures.jobs_per_second, 28);
+}
+
+TEST(FleetSimulation, loses_no_wake_up_to_a_slow_claim_under_locks) {
+    EXPECT_NO_THROW(static_cast<void>(simulate_fleet(
+        {.processes = 1,
+         .workers = 16,
+         .leases = false,
+         .jobs_per_second = 4,
+         .job_time = 2s,
+         .burst = 3,
+         .slow_claims = 100ms,
+         .measured = 1'000s})));
+}
+
+TEST(FleetSimulation, parts_healthy_jobs_from_two_that_crash_their_processes) {
+    for (std::uint32_t seed = 1; seed <= 10; ++seed) {
+        FleetLoad load{
+            .processes = 1 + seed % 3,
+            .queues = 1 + seed % 2,
+            .jobs_per_second = seed > 5 ? 0 : 20.0,
+            .culprits = 2,
+            .warm_up = 0s,
+            .measured = 45s,
+            .seed = seed};
+        EXPECT_LE(simulate_fleet(load).highest_attempt, 6) << seed;
+        load.long_job_every = 5;
+        load.crash_time = 2s;
+        EXPECT_LE(simulate_fleet(load).highest_attempt, 10) << seed;
     }
 }
 

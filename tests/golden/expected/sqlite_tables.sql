@@ -35,7 +35,8 @@ CREATE UNIQUE INDEX IF NOT EXISTS "rowq_jobs_unique_key" ON "rowq_jobs" ("unique
 
 -- init, lease
 CREATE TRIGGER IF NOT EXISTS "rowq_jobs_due_time_insert" BEFORE INSERT ON "rowq_jobs"
-WHEN (date(substr(NEW.retry_after, 1, 10)) IS NOT substr(NEW.retry_after, 1, 10) OR
+WHEN datetime(NEW.retry_after) IS NOT substr(NEW.retry_after, 1, 19) AND
+    (date(substr(NEW.retry_after, 1, 10)) IS NOT substr(NEW.retry_after, 1, 10) OR
     length(NEW.retry_after) > 10 AND NOT (substr(NEW.retry_after, 11, 6) GLOB '
     [0-2][0-9]:[0-5][0-9]' AND ltrim(substr(NEW.retry_after, 17), '0123456789:.') IN ('', 'Z',
     '+00', '+0000', '+00:00')))
@@ -44,7 +45,8 @@ BEGIN SELECT RAISE(ABORT, 'retry_after must be a UTC time in the form YYYY-MM-DD
 
 -- init, lease
 CREATE TRIGGER IF NOT EXISTS "rowq_jobs_due_time_update" BEFORE UPDATE OF retry_after ON "rowq_jobs"
-WHEN NEW.retry_after IS NOT OLD.retry_after AND (date(substr(NEW.retry_after, 1, 10)) IS NOT
+WHEN NEW.retry_after IS NOT OLD.retry_after AND datetime(NEW.retry_after) IS NOT
+    substr(NEW.retry_after, 1, 19) AND (date(substr(NEW.retry_after, 1, 10)) IS NOT
     substr(NEW.retry_after, 1, 10) OR length(NEW.retry_after) > 10 AND NOT (substr(NEW.retry_after,
     11, 6) GLOB ' [0-2][0-9]:[0-5][0-9]' AND ltrim(substr(NEW.retry_after, 17), '0123456789:.') IN
     ('', 'Z', '+00', '+0000', '+00:00')))
@@ -86,7 +88,8 @@ CREATE UNIQUE INDEX IF NOT EXISTS "app"."jobs_unique_key" ON "jobs" ("unique_slo
 
 -- init, row_lock
 CREATE TRIGGER IF NOT EXISTS "app"."jobs_due_time_insert" BEFORE INSERT ON "jobs"
-WHEN (date(substr(NEW.retry_after, 1, 10)) IS NOT substr(NEW.retry_after, 1, 10) OR
+WHEN datetime(NEW.retry_after) IS NOT substr(NEW.retry_after, 1, 19) AND
+    (date(substr(NEW.retry_after, 1, 10)) IS NOT substr(NEW.retry_after, 1, 10) OR
     length(NEW.retry_after) > 10 AND NOT (substr(NEW.retry_after, 11, 6) GLOB '
     [0-2][0-9]:[0-5][0-9]' AND ltrim(substr(NEW.retry_after, 17), '0123456789:.') IN ('', 'Z',
     '+00', '+0000', '+00:00')))
@@ -95,7 +98,8 @@ BEGIN SELECT RAISE(ABORT, 'retry_after must be a UTC time in the form YYYY-MM-DD
 
 -- init, row_lock
 CREATE TRIGGER IF NOT EXISTS "app"."jobs_due_time_update" BEFORE UPDATE OF retry_after ON "jobs"
-WHEN NEW.retry_after IS NOT OLD.retry_after AND (date(substr(NEW.retry_after, 1, 10)) IS NOT
+WHEN NEW.retry_after IS NOT OLD.retry_after AND datetime(NEW.retry_after) IS NOT
+    substr(NEW.retry_after, 1, 19) AND (date(substr(NEW.retry_after, 1, 10)) IS NOT
     substr(NEW.retry_after, 1, 10) OR length(NEW.retry_after) > 10 AND NOT (substr(NEW.retry_after,
     11, 6) GLOB ' [0-2][0-9]:[0-5][0-9]' AND ltrim(substr(NEW.retry_after, 17), '0123456789:.') IN
     ('', 'Z', '+00', '+0000', '+00:00')))
@@ -138,7 +142,8 @@ CREATE UNIQUE INDEX IF NOT EXISTS "rowq_jobs_unique_key" ON "rowq_jobs" ("unique
 
 -- init, advisory
 CREATE TRIGGER IF NOT EXISTS "rowq_jobs_due_time_insert" BEFORE INSERT ON "rowq_jobs"
-WHEN (date(substr(NEW.retry_after, 1, 10)) IS NOT substr(NEW.retry_after, 1, 10) OR
+WHEN datetime(NEW.retry_after) IS NOT substr(NEW.retry_after, 1, 19) AND
+    (date(substr(NEW.retry_after, 1, 10)) IS NOT substr(NEW.retry_after, 1, 10) OR
     length(NEW.retry_after) > 10 AND NOT (substr(NEW.retry_after, 11, 6) GLOB '
     [0-2][0-9]:[0-5][0-9]' AND ltrim(substr(NEW.retry_after, 17), '0123456789:.') IN ('', 'Z',
     '+00', '+0000', '+00:00')))
@@ -147,7 +152,8 @@ BEGIN SELECT RAISE(ABORT, 'retry_after must be a UTC time in the form YYYY-MM-DD
 
 -- init, advisory
 CREATE TRIGGER IF NOT EXISTS "rowq_jobs_due_time_update" BEFORE UPDATE OF retry_after ON "rowq_jobs"
-WHEN NEW.retry_after IS NOT OLD.retry_after AND (date(substr(NEW.retry_after, 1, 10)) IS NOT
+WHEN NEW.retry_after IS NOT OLD.retry_after AND datetime(NEW.retry_after) IS NOT
+    substr(NEW.retry_after, 1, 19) AND (date(substr(NEW.retry_after, 1, 10)) IS NOT
     substr(NEW.retry_after, 1, 10) OR length(NEW.retry_after) > 10 AND NOT (substr(NEW.retry_after,
     11, 6) GLOB ' [0-2][0-9]:[0-5][0-9]' AND ltrim(substr(NEW.retry_after, 17), '0123456789:.') IN
     ('', 'Z', '+00', '+0000', '+00:00')))

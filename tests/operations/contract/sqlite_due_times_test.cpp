@@ -20,15 +20,15 @@ protected:
         "'tomorrow'",
         "''",
         "CAST(datetime() AS blob)"};
-    static constexpr std::array obeyed{
-        "datetime('now')",
-        "CURRENT_TIMESTAMP",
-        "date('now')",
-        "'2030-01-31 09:00'",
-        "'2030-01-31 09:00:00.123'",
-        "'2030-01-31 09:00:00Z'",
-        "'2030-01-31 09:00:00+00:00'",
-        "'2030-01-31 09:00:00.123456789+00:00'"};
+    static constexpr std::array obeyed{"datetime('now')",
+                                       "CURRENT_TIMESTAMP",
+                                       "date('now')",
+                                       "'2030-01-31 09:00'",
+                                       "'2030-01-31 09:00:00.123'",
+                                       "'2030-01-31 09:00:59.999999'",
+                                       "'2030-01-31 09:00:00Z'",
+                                       "'2030-01-31 09:00:00+00:00'",
+                                       "'2030-01-31 09:00:00.123456789+00:00'"};
 
     // Returns the database's error, or an empty text.
     std::string refusal_of(const std::string& statement) try {

@@ -6,11 +6,12 @@
 
 namespace rowq::detail::sql {
 
-// The seconds, the whole time of day and an offset of zero are optional. datetime() cannot check those
-// parts, because it rounds.
+// Nearly every time starts with what datetime() makes of it. The other tests take seven times as long. They allow
+// for a time that datetime() rounds, or that lacks its seconds or its whole time of day.
 std::string is_misread_time(const std::string& value) {
     return fmt::format(
-        "(date(substr({0}, 1, 10)) IS NOT substr({0}, 1, 10) OR length({0}) > 10 AND NOT"
+        "datetime({0}) IS NOT substr({0}, 1, 19) AND"
+        " (date(substr({0}, 1, 10)) IS NOT substr({0}, 1, 10) OR length({0}) > 10 AND NOT"
         " (substr({0}, 11, 6) GLOB ' [0-2][0-9]:[0-5][0-9]' AND"
         " ltrim(substr({0}, 17), '0123456789:.') IN ('', 'Z', '+00', '+0000', '+00:00')))",
         value);

@@ -38,6 +38,7 @@ class Node(ResidentTest):
     def test_a_step_value_that_would_come_back_changed_is_refused_without_a_retry(self) -> None:
         conversions = {
             "new Date()": "toISOString()",
+            "new Response('sent')": "a Response: use the parts",
             "({ plans: [{ ends_at: new Date() }] })": '"ends_at" is a Date',
             "({ toJSON: () => new Map() })": "Object.fromEntries(map)",
             "new Map([[1, 2]])": "Object.fromEntries(map)",

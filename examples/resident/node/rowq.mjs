@@ -445,6 +445,9 @@ function lossInStepOf(value) {
     if (types.isPromise(value)) return "a promise: use its value";
     if (types.isNativeError(value) || types.isRegExp(value)) return "an Error or a RegExp: use String(value)";
     if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value)) return 'binary: use buffer.toString("base64")';
+    // Such as the Response of fetch(), which has no members of its own.
+    const type = typeof value === "object" && !value?.toJSON ? value?.[Symbol.toStringTag] : undefined;
+    if (type && Object.keys(value).length === 0 && !lossOf(value)) return `a ${type}: use the parts that you need, or return nothing`;
     return lossOf(value);
 }
 

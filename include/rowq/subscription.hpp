@@ -147,10 +147,10 @@ public:
 
     /// Also limits a batch by the size of its payloads and headers.
     ///
-    /// The size is estimated from earlier claims. So the first batch has at most 16 jobs, and a batch
-    /// exceeds the limit if its jobs are larger than those before. A batch always has room for one job.
+    /// The size is estimated from earlier claims. So if you set it, the first batch has at most 16 jobs. A batch
+    /// can exceed the limit if its jobs are larger than those before. A batch always has room for one job.
     ///
-    /// @param size In bytes. Default: 64 MiB, and no limit for the first batch.
+    /// @param size In bytes. Default: 64 MiB.
     Subscription batch_bytes(std::size_t size) const {
         editable().batch_bytes = size;
         return *this;

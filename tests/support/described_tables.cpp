@@ -222,7 +222,10 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "cursor retry_after",
         "cursor id",
         "lease cutoff",
-        "skips suspects",
+        "suspects above",
+        "crash mark",
+        "first lease",
+        "max bytes",
         "released lease",
         "status",
         "worker",
@@ -235,12 +238,12 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
 }
 
 std::string_view to_string(detail::sql::Output output) noexcept {
-    static constexpr std::array<std::string_view, 23> names{
-        "id",       "attempt",    "token",         "incarnation", "headers",
-        "payload",  "data",       "lock",          "key",         "seen",
-        "queue",    "kind",       "partition key", "unique key",  "job priority",
-        "awaited",  "priority",   "retry_after",   "version",     "lease expired",
-        "due time", "created_at", "json column"};
+    static constexpr std::array<std::string_view, 24> names{
+        "id",      "attempt",  "token",         "incarnation", "headers",
+        "payload", "data",     "lock",          "key",         "seen",
+        "queue",   "kind",     "partition key", "unique key",  "job priority",
+        "awaited", "priority", "retry_after",   "version",     "lease expired",
+        "size",    "due time", "created_at",    "json column"};
     return names.at(static_cast<std::size_t>(output));
 }
 

@@ -11,10 +11,15 @@ namespace rowq::test {
 namespace {
 
 std::string literal_of(detail::sql::Parameter parameter, const Arguments& arguments) {
-    if (parameter == detail::sql::Parameter::lease_cutoff) parameter = detail::sql::Parameter::now;
+    using enum detail::sql::Parameter;
+    if (parameter == lease_cutoff) parameter = now;
     const auto found = arguments.find(parameter);
-    if (found == arguments.end()) return "NULL";
-    return parameter == detail::sql::Parameter::limit ? found->second : literal(found->second);
+    if (found != arguments.end())
+        return parameter == limit ? found->second : literal(found->second);
+    if (parameter == suspects_above || parameter == max_bytes) return "2147483647"; // no bound
+    if (parameter == crash_mark) return literal("1980-01-01 00:00:00.000000");
+    if (parameter == first_lease) return literal("1990-01-01 00:00:00.000000");
+    return "NULL";
 }
 
 void replace_all(std::string& text, const std::string& part, const std::string& by) {

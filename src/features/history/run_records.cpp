@@ -88,8 +88,8 @@ claim::Records find_crashes(
         const auto earlier = sql::HistorySql::read(*result++);
         const bool never_failed = needs_row(*job) && (result++)->rows() > 0;
         const bool is_unrecorded = has_unrecorded_crash(job->content, earlier, never_failed);
-        if (is_unrecorded || !earlier.empty())
-            job->set_crashes(count_crashes(job->content, earlier));
+        if (const auto count = count_crashes(job->content, earlier, is_unrecorded))
+            job->set_crashes(*count);
         if (!is_unrecorded) continue;
         if (crashes.empty())
             workers = decode_heartbeats(
@@ -171,17 +171,28 @@ bool has_unrecorded_crash(
     return job.lease_expired || is_covered;
 }
 
-// Crashes can go unrecorded, so this counts the attempts that have no outcome.
-int count_crashes(const Content& job, std::span<const sql::StoredRun> records) {
+// Crashes can go unrecorded, so this counts the attempts that have no outcome, as far back as the records reach.
+std::optional<int> count_crashes(
+    const Content& job, std::span<const sql::StoredRun> records, bool has_just_crashed) {
     std::set<int> failed;
+    int first_attempt = std::max(job.attempt - 1, 1);
+    bool shows_crash = job.lease_expired || has_just_crashed;
     for (const auto& record : records) {
         const auto& run = record.run;
         if (run.outcome == RunOutcome::redriven) break;
-        if (run.outcome == RunOutcome::failed || run.outcome == RunOutcome::dead)
-            failed.insert(run.attempt);
+        const bool has_failed =
+            run.outcome == RunOutcome::failed || run.outcome == RunOutcome::dead;
+        const bool has_waited =
+            run.outcome == RunOutcome::snoozed || run.outcome == RunOutcome::suspended;
+        const bool is_latest_run =
+            has_failed ? run.attempt == job.attempt - 1 : has_waited && run.attempt == job.attempt;
+        if (is_latest_run && !job.lease_expired) return 0;
+        if (has_failed) failed.insert(run.attempt);
+        if (run.attempt > 0) first_attempt = std::min(first_attempt, run.attempt);
+        shows_crash |= run.outcome == RunOutcome::crashed;
     }
-    if (!job.lease_expired && failed.contains(job.attempt - 1)) return 0;
-    return std::max(job.attempt - 1 - static_cast<int>(failed.size()), 1);
+    if (!shows_crash) return std::nullopt;
+    return std::max(job.attempt - first_attempt - static_cast<int>(failed.size()), 1);
 }
 
 void begin_records(

@@ -44,7 +44,8 @@ void begin_records(
 [[nodiscard]] bool has_unrecorded_crash(
     const Content& job, std::span<const sql::StoredRun> records, bool never_failed);
 
-// See ScheduledJob::crashes(). `records` are the job's, newest first.
-[[nodiscard]] int count_crashes(const Content& job, std::span<const sql::StoredRun> records);
+// See ScheduledJob::crashes(). Empty if the records do not tell. They are the job's, newest first.
+[[nodiscard]] std::optional<int> count_crashes(
+    const Content& job, std::span<const sql::StoredRun> records, bool has_just_crashed);
 
 } // namespace rowq::detail::history

@@ -311,7 +311,7 @@ TEST_P(FifoAllByLease, an_ended_lease_is_cleared_before_another_row_of_its_group
     work_all(broker, [&](const Delivery&) { gate.wait(); });
     broker.start();
     ASSERT_TRUE(eventually([&] { return recorder->count(BrokerEvent::Type::started) == 1; }));
-    EXPECT_EQ(session().number("SELECT id FROM jobs WHERE locked_until IS NOT NULL"), 2);
+    EXPECT_EQ(session().number("SELECT id FROM jobs WHERE locked_until > '1990-01-01'"), 2);
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Type::ack, 2));
 }

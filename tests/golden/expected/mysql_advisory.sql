@@ -131,7 +131,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -140,11 +140,13 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock,
-    0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND `retry_after`
-    <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1)
+    + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `retry_after`, `id` LIMIT ?5) AS rowq_due WHERE CASE
+    WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
+    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1)
+    + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
@@ -155,7 +157,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -164,14 +166,17 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `retry_after`, `id` LIMIT ?4) THEN ?4 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE
-    `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) END;
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1)
+    + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `retry_after`, `id` LIMIT ?5) THEN ?5 ELSE EXISTS
+    (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN
+    (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN
+    3 AND 2147483647))) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 excluded ids, ?6 limit
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 excluded ids, ?6 suspects above, ?7 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -181,11 +186,13 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE
     (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <=
-    ?4 AND COALESCE(`id` NOT IN (?5...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
-    `retry_after`, `id` LIMIT ?6) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
-    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    ?4 AND COALESCE(`id` NOT IN (?5...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?6 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock) IS NULL
+    ORDER BY `retry_after`, `id` LIMIT ?7) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1
+    THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
     COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?3 AND `retry_after`
-    <= ?4 AND COALESCE(`id` NOT IN (?5...), true) FOR UPDATE SKIP LOCKED), NOT
+    <= ?4 AND COALESCE(`id` NOT IN (?5...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?6 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
@@ -196,7 +203,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `payload`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 excluded ids, ?6 limit -> seen
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 excluded ids, ?6 suspects above, ?7 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -206,15 +213,17 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE
     (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <=
-    ?4 AND COALESCE(`id` NOT IN (?5...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
-    `retry_after`, `id` LIMIT ?6) THEN ?6 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE (`retry_after` >
-    ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <= ?4 AND
-    COALESCE(`id` NOT IN (?5...), true)) END;
+    ?4 AND COALESCE(`id` NOT IN (?5...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?6 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock) IS NULL
+    ORDER BY `retry_after`, `id` LIMIT ?7) THEN ?7 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE
+    (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <=
+    ?4 AND COALESCE(`id` NOT IN (?5...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?6 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -223,11 +232,13 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock,
-    0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND `retry_after`
-    <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1)
+    + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `retry_after`, `id` LIMIT ?5) AS rowq_due WHERE CASE
+    WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
+    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1)
+    + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim -> lock, id, attempt, due time, payload, retry_after
@@ -261,9 +272,10 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
-    ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `retry_after`, `id` LIMIT ?4;
+    ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY `retry_after`, `id` LIMIT ?5;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -371,7 +383,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -380,13 +392,15 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)
-    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS
-    rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
-    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
-    rowq_key AND `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id`
-    NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
-    @rowq_id, @rowq_lock;
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND
+    NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) AS rowq_due
+    WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` =
+    rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
+    `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
+    (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN
+    3 AND 25)) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id,
+    @rowq_lock;
 
 -- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -398,7 +412,7 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, 
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id AND ROW_COUNT() = 1;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -407,15 +421,17 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)
-    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) THEN
-    ?4 ELSE EXISTS (SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after`
-    <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)) END;
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND
+    NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) THEN ?5 ELSE
+    EXISTS (SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2
+    AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`,
+    1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25))) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 limit
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 suspects above, ?8 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -426,11 +442,13 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
     ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
     = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?6...), true)
-    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?7) AS
+    AND NOT (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?8) AS
     rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
     `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
     rowq_key AND `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id`
-    NOT IN (?6...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
+    NOT IN (?6...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 25)) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
 -- claim
@@ -443,7 +461,7 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, 
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id AND ROW_COUNT() = 1;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 limit -> seen
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 suspects above, ?8 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -454,15 +472,17 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
     ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
     = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?6...), true)
-    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?7) THEN
-    ?7 ELSE EXISTS (SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority`
+    AND NOT (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?8) THEN
+    ?8 ELSE EXISTS (SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority`
     = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND
-    `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?6...), true)) END;
+    `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?6...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25))) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -471,13 +491,15 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)
-    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS
-    rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
-    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
-    rowq_key AND `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id`
-    NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
-    @rowq_id, @rowq_lock;
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND
+    NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) AS rowq_due
+    WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` =
+    rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
+    `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
+    (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN
+    3 AND 25)) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id,
+    @rowq_lock;
 
 -- claim -> lock, id, attempt, due time, headers, job priority, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
@@ -510,10 +532,11 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY
-    `priority`, `retry_after`, `id` LIMIT ?4;
+    `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) ORDER BY
+    `priority`, `retry_after`, `id` LIMIT ?5;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
@@ -592,7 +615,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -601,54 +624,14 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN
-    GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
-    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1
-    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
-    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
-
--- claim
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
-    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
-
--- claim -> lock, id, attempt, due time, partition key, job priority, payload, priority, retry_after
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
-    rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
-
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
-SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
-    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
-    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
-    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) THEN ?4 ELSE EXISTS (SELECT 1 FROM
-    `jobs` WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) END;
-
--- claim
-SET @rowq_id = NULL;
-
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 limit
-SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
-    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
-    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
-    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
-    ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
-    = ?4 AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) HAVING
-    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?7) AS rowq_due
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1)
+    + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) AS rowq_due
     WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` =
     rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
-    `queue` = ?4 AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) FOR UPDATE SKIP
-    LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+    `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR
+    UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -659,7 +642,54 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, 
     CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
     rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 limit -> seen
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1)
+    + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) THEN ?5 ELSE
+    EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN
+    (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN
+    3 AND 2147483647))) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 suspects above, ?8 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
+    ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
+    = ?4 AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?8) AS
+    rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
+    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
+    rowq_key AND `queue` = ?4 AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) AND
+    NOT (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- claim
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
+
+-- claim -> lock, id, attempt, due time, partition key, job priority, payload, priority, retry_after
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
+    CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
+    rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 suspects above, ?8 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -669,16 +699,18 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
     ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
-    = ?4 AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) HAVING
-    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?7) THEN ?7 ELSE
-    EXISTS (SELECT 1 FROM `jobs` WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2
-    OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <= ?5 AND COALESCE(`id`
-    NOT IN (?6...), true)) END;
+    = ?4 AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?8) THEN
+    ?8 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE (`priority` > ?1 OR `priority` = ?1 AND
+    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <=
+    ?5 AND COALESCE(`id` NOT IN (?6...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?7 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -687,12 +719,14 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN
-    GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
-    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1
-    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
-    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1)
+    + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) AS rowq_due
+    WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` =
+    rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
+    `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR
+    UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim -> lock, id, attempt, due time, partition key, job priority, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
@@ -725,10 +759,11 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1;
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `priority`, `retry_after`,
-    `id` LIMIT ?4;
+    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?5;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -758,7 +793,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 now, ?2 excluded ids, ?3 limit
+-- claim: ?1 now, ?2 excluded ids, ?3 suspects above, ?4 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -767,53 +802,13 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after`
-    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
-    `priority`, `retry_after`, `id` LIMIT ?3) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1
-    THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `retry_after` <= ?1 AND
-    COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
-    LIMIT 1 INTO @rowq_id, @rowq_lock;
-
--- claim
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
-    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
-
--- claim -> lock, id, attempt, due time, headers, job priority, payload, priority, retry_after
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
-    JOIN `jobs` ON `id` = @rowq_id;
-
--- claim: ?1 now, ?2 excluded ids, ?3 limit -> seen
-SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
-    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
-    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
-    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after`
-    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
-    `priority`, `retry_after`, `id` LIMIT ?3) THEN ?3 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE
-    `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true)) END;
-
--- claim
-SET @rowq_id = NULL;
-
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 excluded ids, ?6 limit
-SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
-    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
-    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
-    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
-    ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND
-    `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) HAVING IS_USED_LOCK(rowq_lock) IS
-    NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?6) AS rowq_due WHERE CASE WHEN
+    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?3 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock) IS NULL
+    ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN
     GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
     CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
-    `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) FOR UPDATE SKIP LOCKED), NOT
+    `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
@@ -825,7 +820,53 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, 
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 excluded ids, ?6 limit -> seen
+-- claim: ?1 now, ?2 excluded ids, ?3 suspects above, ?4 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after`
+    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?3 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock) IS NULL
+    ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) THEN ?4 ELSE EXISTS (SELECT 1 FROM `jobs`
+    WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`,
+    1) + 0 > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 excluded ids, ?6 suspects above, ?7 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
+    ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND
+    `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?6 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?7) AS rowq_due WHERE CASE WHEN
+    GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
+    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
+    `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?6 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- claim
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
+
+-- claim -> lock, id, attempt, due time, headers, job priority, payload, priority, retry_after
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
+    `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
+    JOIN `jobs` ON `id` = @rowq_id;
+
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 excluded ids, ?6 suspects above, ?7 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -835,15 +876,17 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
     ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND
-    `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) HAVING IS_USED_LOCK(rowq_lock) IS
-    NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?6) THEN ?6 ELSE EXISTS (SELECT 1 FROM
+    `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?6 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?7) THEN ?7 ELSE EXISTS (SELECT 1 FROM
     `jobs` WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2
-    AND `id` > ?3)) AND `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true)) END;
+    AND `id` > ?3)) AND `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?6 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 now, ?2 excluded ids, ?3 limit
+-- claim: ?1 now, ?2 excluded ids, ?3 suspects above, ?4 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -852,12 +895,14 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after`
-    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
-    `priority`, `retry_after`, `id` LIMIT ?3) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1
-    THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `retry_after` <= ?1 AND
-    COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
-    LIMIT 1 INTO @rowq_id, @rowq_lock;
+    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?3 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock) IS NULL
+    ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN
+    GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
+    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
+    `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim -> lock, id, attempt, due time, headers, job priority, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
@@ -897,12 +942,16 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 now, ?2 excluded ids -> seen
-SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
+-- polling for due jobs: ?1 now, ?2 excluded ids, ?3 suspects above -> seen
+SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 suspects above, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
-    AND COALESCE(`id` NOT IN (?2...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?3;
+    AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?3 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY `priority`, `retry_after`, `id`
+    LIMIT ?4;
 
 -- finding unfinished jobs -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;
@@ -958,7 +1007,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 excluded ids, ?2 limit
+-- claim: ?1 excluded ids, ?2 suspects above, ?3 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
     CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
@@ -969,56 +1018,14 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
     || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
-    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `id` LIMIT ?2) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
-    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS binary) =
-    rowq_key AND COALESCE(`id` NOT IN (?1...), true) FOR UPDATE SKIP LOCKED), NOT
-    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
-
--- claim
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
-    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
-
--- claim -> lock, id, attempt, data, data, data
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `id`, `account`,
-    `cents` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
-
--- claim: ?1 excluded ids, ?2 limit -> seen
-SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
-    '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
-    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
-    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
-    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
-    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
-    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
-    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `id` LIMIT ?2) THEN ?2 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE COALESCE(`id`
-    NOT IN (?1...), true)) END;
-
--- claim
-SET @rowq_id = NULL;
-
--- claim: ?1 cursor id, ?2 excluded ids, ?3 limit
-SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
-    char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
-    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
-    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
-    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
-    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
-    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
-    FORCE INDEX (`claim`) WHERE `id` > ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING
+    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) AND NOT (COALESCE(`attempt`, 1)
+    + 0 > ?2 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING
     IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `id` LIMIT ?3) AS rowq_due WHERE CASE WHEN
     GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
     CAST('accounts-' || COALESCE(CAST(`account` AS char), '') || '/' || COALESCE(CAST(`cents` AS
-    char), '') AS binary) = rowq_key AND COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP
-    LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+    char), '') AS binary) = rowq_key AND COALESCE(`id` NOT IN (?1...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?2 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR
+    UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -1028,7 +1035,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `id`, `account`,
     `cents` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
--- claim: ?1 cursor id, ?2 excluded ids, ?3 limit -> seen
+-- claim: ?1 excluded ids, ?2 suspects above, ?3 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
     CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
@@ -1039,14 +1046,16 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
     || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
-    FORCE INDEX (`claim`) WHERE `id` > ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING
+    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) AND NOT (COALESCE(`attempt`, 1)
+    + 0 > ?2 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING
     IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `id` LIMIT ?3) THEN ?3 ELSE EXISTS (SELECT 1 FROM
-    `jobs` WHERE `id` > ?1 AND COALESCE(`id` NOT IN (?2...), true)) END;
+    `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?2 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 excluded ids, ?2 limit
+-- claim: ?1 cursor id, ?2 excluded ids, ?3 suspects above, ?4 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
     CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
@@ -1057,12 +1066,62 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
     || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
-    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `id` LIMIT ?2) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
-    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS binary) =
-    rowq_key AND COALESCE(`id` NOT IN (?1...), true) FOR UPDATE SKIP LOCKED), NOT
-    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+    FORCE INDEX (`claim`) WHERE `id` > ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN
+    GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
+    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') || '/' || COALESCE(CAST(`cents` AS
+    char), '') AS binary) = rowq_key AND COALESCE(`id` NOT IN (?2...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR
+    UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- claim
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
+
+-- claim -> lock, id, attempt, data, data, data
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `id`, `account`,
+    `cents` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- claim: ?1 cursor id, ?2 excluded ids, ?3 suspects above, ?4 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
+    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
+    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
+    FORCE INDEX (`claim`) WHERE `id` > ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `id` LIMIT ?4) THEN ?4 ELSE EXISTS (SELECT 1
+    FROM `jobs` WHERE `id` > ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`,
+    1) + 0 > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 excluded ids, ?2 suspects above, ?3 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
+    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
+    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
+    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) AND NOT (COALESCE(`attempt`, 1)
+    + 0 > ?2 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING
+    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `id` LIMIT ?3) AS rowq_due WHERE CASE WHEN
+    GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
+    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') || '/' || COALESCE(CAST(`cents` AS
+    char), '') AS binary) = rowq_key AND COALESCE(`id` NOT IN (?1...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?2 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR
+    UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim -> lock, id, attempt, data, data, data
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `id`,
@@ -1098,12 +1157,14 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 excluded ids -> seen
-SELECT 0 FROM `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
+-- polling for due jobs: ?1 excluded ids, ?2 suspects above -> seen
+SELECT 0 FROM `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) AND NOT (COALESCE(`attempt`, 1) + 0 >
+    ?2 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) LIMIT 1;
 
--- probing the head of the queue: ?1 excluded ids, ?2 limit -> id
-SELECT `id` FROM `jobs` FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) ORDER BY
-    `id` LIMIT ?2;
+-- probing the head of the queue: ?1 excluded ids, ?2 suspects above, ?3 limit -> id
+SELECT `id` FROM `jobs` FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?2 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY `id` LIMIT ?3;
 
 -- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;

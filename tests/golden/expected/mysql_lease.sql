@@ -1,16 +1,17 @@
 ---- lease_bare
 
--- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id
-SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS
-    NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN
-    `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <=
-    ?1) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, size
+SELECT `id`, 0 + COALESCE(LENGTH(`payload`), 0) FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX
+    (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
+    (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE
+    (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
-SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS
-    rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS
-    NULL OR `locked_until` <= ?2) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, size
+SELECT `id`, 0 + COALESCE(LENGTH(`payload`), 0) FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `id` > ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id`
+    NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1
+    WHERE (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP
+    LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` FORCE INDEX (`claim`) SET `locked_until` = ?1 WHERE `id` IN (?2...);
@@ -110,22 +111,25 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- lease_usual
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after, lease expired
-SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
-    `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
-    IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, retry_after, size, lease expired
+SELECT `id`, `retry_after`, 0 + COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL
+    THEN 1 END FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR
+    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT (`locked_until` IS NOT
+    NULL AND COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND
+    2147483647))) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1, rowq_2
-    LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, retry_after, lease expired
-SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
-    `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE (`retry_after` >
-    ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <= ?4 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true)) AS
-    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?3 AND `retry_after` <= ?4 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?5) ORDER BY rowq_1, rowq_2 LIMIT ?7 FOR UPDATE
-    SKIP LOCKED;
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 suspects above, ?8 limit -> id, retry_after, size, lease expired
+SELECT `id`, `retry_after`, 0 + COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL
+    THEN 1 END FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX
+    (`claim`) WHERE (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND
+    `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT
+    IN (?6...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?7 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) AS rowq_due STRAIGHT_JOIN `jobs` ON `id`
+    = rowq_2 WHERE `queue` = ?3 AND `retry_after` <= ?4 AND (`locked_until` IS NULL OR
+    `locked_until` <= ?5) ORDER BY rowq_1, rowq_2 LIMIT ?8 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -189,10 +193,11 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)
-    ORDER BY `retry_after`, `id` LIMIT ?5;
+    AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`,
+    1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY `retry_after`, `id` LIMIT ?6;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -216,13 +221,13 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_undated
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after
-SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND
-    (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS
-    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND (`retry_after` IS NULL OR
-    `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1,
-    rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after, size
+SELECT `id`, `retry_after`, 0 + COALESCE(LENGTH(`payload`), 0) FROM (SELECT `retry_after` AS rowq_1,
+    `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL
+    OR `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
+    NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND
+    (`retry_after` IS NULL OR `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <=
+    ?3) ORDER BY rowq_1, rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
@@ -305,30 +310,33 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_fifo
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
-    `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
-    ?2 AND `processed_at` IS NULL ORDER BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE
-    (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `priority` >
-    `jobs`.`priority` AND `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `priority`,
-    `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND
-    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?2 AND `retry_after` <= ?1 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
-    NOT IN (?4...), true) AND @rowq_group_taken = 1 AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE
-    `queue` = ?2 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2,
-    rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 first lease, ?7 limit -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
+    COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT
+    CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS
+    rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `processed_at` IS NULL ORDER BY `queue`
+    DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX
+    (`claim`) WHERE `queue` = ?2 AND `priority` > `jobs`.`priority` AND `retry_after` <= ?1 AND
+    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE
+    INDEX (`claim`) WHERE `queue` = ?2 AND `processed_at` IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?2 AND `retry_after` <= ?1 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
+    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT (`locked_until` IS NOT
+    NULL AND COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND
+    2147483647)) AND @rowq_group_taken = 1 AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2
+    AND `processed_at` IS NULL AND `locked_until` > ?6) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?7 FOR
+    UPDATE SKIP LOCKED;
 
 -- claim: ?1 queue
 SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
     HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
     COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
 
--- claim: ?1 queue, ?2 lease cutoff
+-- claim: ?1 queue, ?2 lease cutoff, ?3 first lease, ?4 crash mark
 UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
-    `locked_until` <= ?2 AND @rowq_group_taken = 1 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
+    `locked_until` <= ?2 AND `locked_until` > ?3 AND @rowq_group_taken = 1 LIMIT 1000 FOR UPDATE
+    SKIP LOCKED) AS rowq_ended STRAIGHT_JOIN `jobs` ON `id` = rowq_id SET `locked_until` = ?4;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -420,25 +428,27 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
-    `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
-    ?2 AND `processed_at` IS NULL ORDER BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE
-    (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `priority` >
-    `jobs`.`priority` AND `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `priority`,
-    `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND
-    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?2 AND `retry_after` <= ?1 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
-    NOT IN (?4...), true) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2 AND `processed_at`
-    IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP
-    LOCKED;
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 first lease, ?7 limit -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
+    COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT
+    CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS
+    rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `processed_at` IS NULL ORDER BY `queue`
+    DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX
+    (`claim`) WHERE `queue` = ?2 AND `priority` > `jobs`.`priority` AND `retry_after` <= ?1 AND
+    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE
+    INDEX (`claim`) WHERE `queue` = ?2 AND `processed_at` IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?2 AND `retry_after` <= ?1 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
+    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT (`locked_until` IS NOT
+    NULL AND COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND
+    2147483647)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2 AND `processed_at` IS NULL
+    AND `locked_until` > ?6) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 queue, ?2 lease cutoff
+-- claim: ?1 queue, ?2 lease cutoff, ?3 first lease, ?4 crash mark
 UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
-    `locked_until` <= ?2 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended STRAIGHT_JOIN `jobs` ON
-    `id` = rowq_id SET `locked_until` = NULL;
+    `locked_until` <= ?2 AND `locked_until` > ?3 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_id SET `locked_until` = ?4;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -448,23 +458,26 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `queue`, `priority` + 0, `payload` FROM `jobs`
     WHERE `id` IN (?1...) AND `locked_until` = ?2;
 
--- claim: ?1 now, ?2 queue, ?3 ids, ?4 lease cutoff, ?5 excluded ids -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT CASE WHEN `retry_after` <=
-    ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX
-    (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue` DESC,
-    `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX
-    (`claim`) WHERE `queue` = rowq_group AND `priority` > `jobs`.`priority` AND `retry_after` <= ?1
-    AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`, `id` LIMIT 1) END FROM
-    `jobs` FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY
-    `queue`, `priority`, `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `queue` AS
-    rowq_group FROM `jobs` FORCE INDEX (`claim`) WHERE (?2 IS NULL OR `queue` > ?2) ORDER BY `queue`
-    LIMIT 100) AS rowq_groups WHERE rowq_group IN (?3...)) AS rowq_heads STRAIGHT_JOIN `jobs` ON
-    `id` = rowq_head WHERE `queue` = rowq_group AND `retry_after` <= ?1 AND `processed_at` IS NULL
-    AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND
-    NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND
-    `locked_until` IS NOT NULL) FOR UPDATE SKIP LOCKED;
+-- claim: ?1 now, ?2 queue, ?3 ids, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 first lease -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
+    COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+    rowq_group, (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT `priority`
+    FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS
+    NULL ORDER BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS
+    rowq_later FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `priority` > `jobs`.`priority`
+    AND `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`,
+    `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND
+    `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`, `id` LIMIT 1) AS rowq_head
+    FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`) WHERE (?2 IS NULL
+    OR `queue` > ?2) ORDER BY `queue` LIMIT 100) AS rowq_groups WHERE rowq_group IN (?3...)) AS
+    rowq_heads STRAIGHT_JOIN `jobs` ON `id` = rowq_head WHERE `queue` = rowq_group AND `retry_after`
+    <= ?1 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND
+    COALESCE(`id` NOT IN (?5...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`,
+    1) + 0 > ?6 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) AND NOT EXISTS (SELECT 1
+    FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND `locked_until` > ?7) FOR
+    UPDATE SKIP LOCKED;
 
--- claim: ?1 queue, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 held groups, ?7 limit -> queue
+-- claim: ?1 queue, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 held groups, ?8 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups WHERE rowq_group
     <> ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <=
@@ -476,10 +489,12 @@ SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE 
     `jobs` FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY
     `queue`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS
     NULL AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...),
-    true) AND COALESCE(CAST(`queue` AS char) COLLATE utf8mb4_bin NOT IN (?6...), true)) AND NOT
-    EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND
-    `locked_until` > ?4) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?7;
+    true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?6 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) AND COALESCE(CAST(`queue` AS char)
+    COLLATE utf8mb4_bin NOT IN (?7...), true)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` =
+    rowq_group AND `processed_at` IS NULL AND `locked_until` > ?4) THEN GET_LOCK(SHA2(CONCAT('rowq
+    group ', LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END
+    LIMIT ?8;
 
 -- claim: ?1 queue -> queue
 SELECT rowq_group FROM (SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs`
@@ -538,10 +553,11 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renew: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- polling for due jobs: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above -> seen
 SELECT 0 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` <> ?1 AND `retry_after` <= ?2 AND
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
-    NOT IN (?4...), true) LIMIT 1;
+    NOT IN (?4...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?5
+    AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) LIMIT 1;
 
 -- finding unfinished jobs: ?1 destination -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` <> ?1 AND `processed_at` IS NULL
@@ -569,28 +585,30 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- lease_full
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 skips suspects, ?6 limit -> id, priority, retry_after, lease expired
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
+    COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS
     NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT (`locked_until` IS
-    NOT NULL AND ?5 = 1 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 24 AND 25))) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)))
+    AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND (`locked_until`
     IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)),
     256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 skips suspects, ?9 limit -> id, priority, retry_after, lease expired
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 suspects above, ?9 limit -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
+    COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id`
     > ?3)) AND `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND (`locked_until`
     IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true) AND NOT (`locked_until`
-    IS NOT NULL AND ?8 = 1 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 24 AND 25))) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND `retry_after` <= ?5 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND (`locked_until`
-    IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)),
-    256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?9 FOR UPDATE SKIP LOCKED;
+    IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?8 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND
+    25))) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND `retry_after` <=
+    ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND
+    (`locked_until` IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ',
+    HEX(`id`)), 256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?9 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -667,12 +685,12 @@ SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHER
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
     <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 skips suspects, ?6 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
-    ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT (`locked_until` IS NOT NULL AND ?5 = 1 AND
-    (COALESCE(`attempt`, 1) + 0 BETWEEN 24 AND 25)) ORDER BY `priority`, `retry_after`, `id` LIMIT
-    ?6;
+    ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT (`locked_until` IS NOT NULL AND
+    COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) ORDER BY
+    `priority`, `retry_after`, `id` LIMIT ?6;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
@@ -753,22 +771,26 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_keyed
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after, lease expired
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
-    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
-    WHERE `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3)
-    AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER
-    BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until`
+    IS NOT NULL THEN 1 END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT
+    (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 2147483647))) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1
+    AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1,
+    rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, priority, retry_after, lease expired
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
-    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
-    WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id`
-    > ?3)) AND `queue` = ?4 AND `retry_after` <= ?5 AND (`locked_until` IS NULL OR `locked_until` <=
-    ?6) AND COALESCE(`id` NOT IN (?7...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3
-    WHERE `queue` = ?4 AND `retry_after` <= ?5 AND (`locked_until` IS NULL OR `locked_until` <= ?6)
-    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 suspects above, ?9 limit -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until`
+    IS NOT NULL THEN 1 END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
+    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <=
+    ?5 AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true)
+    AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?8 AND (COALESCE(`attempt`,
+    1) + 0 BETWEEN 3 AND 2147483647))) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?4 AND `retry_after` <= ?5 AND (`locked_until` IS NULL OR `locked_until` <= ?6) ORDER
+    BY rowq_1, rowq_2, rowq_3 LIMIT ?9 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -832,10 +854,12 @@ SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
-    IN (?4...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
+    IN (?4...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?5 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY `priority`, `retry_after`, `id`
+    LIMIT ?6;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -860,27 +884,30 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- lease_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
-    `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
-    ?2 AND `account` = ?3 AND `processed_at` IS NULL ORDER BY `account` DESC, `priority` DESC LIMIT
-    1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
-    ?2 AND `account` = ?3 AND `priority` > `jobs`.`priority` AND `retry_after` <= ?1 AND
-    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `queue` = ?2 AND `account` = ?3 AND `processed_at` IS NULL ORDER BY
-    `priority`, `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
-    rowq_3 WHERE `queue` = ?2 AND `account` = ?3 AND `retry_after` <= ?1 AND `processed_at` IS NULL
-    AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND
-    NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2 AND `account` = ?3 AND `processed_at` IS
-    NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP
-    LOCKED;
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 first lease, ?8 limit -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until`
+    IS NOT NULL THEN 1 END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority`
+    = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND
+    `account` = ?3 AND `processed_at` IS NULL ORDER BY `account` DESC, `priority` DESC LIMIT 1) THEN
+    NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND
+    `account` = ?3 AND `priority` > `jobs`.`priority` AND `retry_after` <= ?1 AND `processed_at` IS
+    NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`)
+    WHERE `queue` = ?2 AND `account` = ?3 AND `processed_at` IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?2 AND `account` = ?3 AND `retry_after` <= ?1 AND `processed_at` IS NULL AND
+    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND NOT
+    (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?6 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 2147483647)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2 AND `account`
+    = ?3 AND `processed_at` IS NULL AND `locked_until` > ?7) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT
+    ?8 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 subscription queue, ?2 queue, ?3 lease cutoff
+-- claim: ?1 subscription queue, ?2 queue, ?3 lease cutoff, ?4 first lease, ?5 crash mark
 UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at`
-    IS NULL AND `locked_until` <= ?3 AND (`locked_until` IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq
-    lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)), 256))) LIMIT 1000 FOR UPDATE SKIP LOCKED) AS
-    rowq_ended STRAIGHT_JOIN `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
+    IS NULL AND `locked_until` <= ?3 AND `locked_until` > ?4 AND (`locked_until` IS NULL OR
+    IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)), 256))) LIMIT
+    1000 FOR UPDATE SKIP LOCKED) AS rowq_ended STRAIGHT_JOIN `jobs` ON `id` = rowq_id SET
+    `locked_until` = ?5;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -890,25 +917,27 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 SELECT `id`, `attempt` - 1, `retry_after`, `account`, `priority` + 0, `payload` FROM `jobs` WHERE
     `id` IN (?1...) AND `locked_until` = ?2;
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 ids, ?5 lease cutoff, ?6 excluded ids -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT CASE WHEN `retry_after` <=
-    ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX
-    (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
-    `account` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later
-    FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `priority` >
-    `jobs`.`priority` AND `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `account`,
-    `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` =
-    ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY `account`, `priority`,
-    `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `account` AS rowq_group, `queue`
-    AS rowq_queue FROM `jobs` FORCE INDEX (`claim`) WHERE (?3 IS NULL OR `account` > ?3) AND `queue`
-    = ?2 ORDER BY `account` LIMIT 100) AS rowq_groups WHERE rowq_group IN (?4...)) AS rowq_heads
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_head WHERE `queue` = ?2 AND `account` = rowq_group AND
-    `retry_after` <= ?1 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
-    ?5) AND COALESCE(`id` NOT IN (?6...), true) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` =
-    ?2 AND `account` = rowq_group AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) FOR
-    UPDATE SKIP LOCKED;
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 ids, ?5 lease cutoff, ?6 excluded ids, ?7 suspects above, ?8 first lease -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until`
+    IS NOT NULL THEN 1 END FROM (SELECT rowq_group, (SELECT CASE WHEN `retry_after` <= ?1 THEN `id`
+    WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE
+    `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY `account` DESC,
+    `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX
+    (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `priority` > `jobs`.`priority` AND
+    `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `account`, `priority`, `retry_after`,
+    `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` =
+    rowq_group AND `processed_at` IS NULL ORDER BY `account`, `priority`, `retry_after`, `id` LIMIT
+    1) AS rowq_head FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
+    FORCE INDEX (`claim`) WHERE (?3 IS NULL OR `account` > ?3) AND `queue` = ?2 ORDER BY `account`
+    LIMIT 100) AS rowq_groups WHERE rowq_group IN (?4...)) AS rowq_heads STRAIGHT_JOIN `jobs` ON
+    `id` = rowq_head WHERE `queue` = ?2 AND `account` = rowq_group AND `retry_after` <= ?1 AND
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id`
+    NOT IN (?6...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?7
+    AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) AND NOT EXISTS (SELECT 1 FROM `jobs`
+    WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL AND `locked_until` >
+    ?8) FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 queue, ?2 subscription queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 held groups, ?7 limit -> queue
+-- claim: ?1 queue, ?2 subscription queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 held groups, ?8 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
     LIMIT 100) AS rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT CASE
@@ -921,11 +950,13 @@ SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq
     (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
     `account`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at`
     IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...),
-    true) AND COALESCE(CAST(`account` AS char) COLLATE utf8mb4_bin NOT IN (?6...), true)) AND NOT
-    EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS
-    NULL AND `locked_until` > ?4) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs
-    ', HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)
-    = 1 END LIMIT ?7;
+    true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?6 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) AND COALESCE(CAST(`account` AS char)
+    COLLATE utf8mb4_bin NOT IN (?7...), true)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` =
+    ?2 AND `account` = rowq_group AND `processed_at` IS NULL AND `locked_until` > ?4) THEN
+    GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1
+    END LIMIT ?8;
 
 -- claim: ?1 queue, ?2 subscription queue -> queue
 SELECT rowq_group FROM (SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS
@@ -1011,22 +1042,26 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- lease_one_queue
 
--- claim: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after, lease expired
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+-- claim: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
+    COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id`
-    NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <=
-    ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4
-    FOR UPDATE SKIP LOCKED;
+    NOT IN (?3...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?4
+    AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) AS rowq_due STRAIGHT_JOIN `jobs` ON
+    `id` = rowq_3 WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2)
+    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, priority, retry_after, lease expired
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 suspects above, ?8 limit -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
+    COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id`
     > ?3)) AND `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND
-    COALESCE(`id` NOT IN (?6...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
+    COALESCE(`id` NOT IN (?6...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`,
+    1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?4 AND (`locked_until` IS NULL OR
+    `locked_until` <= ?5) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -1097,14 +1132,17 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renew: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- polling for due jobs: ?1 now, ?2 lease cutoff, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 suspects above -> seen
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2)
-    AND COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
+    AND COALESCE(`id` NOT IN (?3...), true) AND NOT (`locked_until` IS NOT NULL AND
+    COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) LIMIT
+    1;
 
--- probing the head of the queue: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
-    AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
-    ORDER BY `priority`, `retry_after`, `id` LIMIT ?4;
+    AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) AND
+    NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1)
+    + 0 BETWEEN 3 AND 2147483647)) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
 
 -- finding unfinished jobs -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;
@@ -1160,19 +1198,23 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 
 ---- lease_rows
 
--- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, lease expired
-SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT `id` AS rowq_1 FROM `jobs`
-    FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id`
-    NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1
-    WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP
-    LOCKED;
+-- claim: ?1 lease cutoff, ?2 excluded ids, ?3 suspects above, ?4 limit -> id, size, lease expired
+SELECT `id`, 0 + COALESCE(LENGTH(`id`), 0) + COALESCE(LENGTH(`account`), 0) +
+    COALESCE(LENGTH(`cents`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT `id`
+    AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <=
+    ?1) AND COALESCE(`id` NOT IN (?2...), true) AND NOT (`locked_until` IS NOT NULL AND
+    COALESCE(`attempt`, 1) + 0 > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) AS
+    rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS
+    NULL OR `locked_until` <= ?1) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, lease expired
-SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT `id` AS rowq_1 FROM `jobs`
-    FORCE INDEX (`claim`) WHERE `id` > ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
-    COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON
-    `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY rowq_1 LIMIT ?4
-    FOR UPDATE SKIP LOCKED;
+-- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, size, lease expired
+SELECT `id`, 0 + COALESCE(LENGTH(`id`), 0) + COALESCE(LENGTH(`account`), 0) +
+    COALESCE(LENGTH(`cents`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT `id`
+    AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND (`locked_until` IS NULL OR
+    `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) AND NOT (`locked_until` IS NOT
+    NULL AND COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND
+    2147483647))) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE
+    (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY rowq_1 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` FORCE INDEX (`claim`) SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
@@ -1249,13 +1291,16 @@ UPDATE `jobs` FORCE INDEX (`claim`) SET `locked_until` = ?1 WHERE `id` IN (?2...
 -- renew: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...);
 
--- polling for due jobs: ?1 lease cutoff, ?2 excluded ids -> seen
+-- polling for due jobs: ?1 lease cutoff, ?2 excluded ids, ?3 suspects above -> seen
 SELECT 0 FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
-    (?2...), true) LIMIT 1;
+    (?2...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?3 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) LIMIT 1;
 
--- probing the head of the queue: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id
+-- probing the head of the queue: ?1 lease cutoff, ?2 excluded ids, ?3 suspects above, ?4 limit -> id
 SELECT `id` FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <= ?1)
-    AND COALESCE(`id` NOT IN (?2...), true) ORDER BY `id` LIMIT ?3;
+    AND COALESCE(`id` NOT IN (?2...), true) AND NOT (`locked_until` IS NOT NULL AND
+    COALESCE(`attempt`, 1) + 0 > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) ORDER
+    BY `id` LIMIT ?4;
 
 -- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
@@ -1276,19 +1321,19 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- lease_quoted
 
--- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
-SELECT `The "Id"` FROM (SELECT `The "Id"` AS rowq_1 FROM `main`.`Two "Words"` FORCE INDEX (`claim`)
-    WHERE `select` = ?1 AND (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT
-    IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `main`.`Two "Words"` ON `The "Id"` = rowq_1 WHERE
-    `select` = ?1 AND (`lease end` IS NULL OR `lease end` <= ?2) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE
-    SKIP LOCKED;
+-- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, size
+SELECT `The "Id"`, 0 + COALESCE(LENGTH(`payload`), 0) FROM (SELECT `The "Id"` AS rowq_1 FROM
+    `main`.`Two "Words"` FORCE INDEX (`claim`) WHERE `select` = ?1 AND (`lease end` IS NULL OR
+    `lease end` <= ?2) AND COALESCE(`The "Id"` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN
+    `main`.`Two "Words"` ON `The "Id"` = rowq_1 WHERE `select` = ?1 AND (`lease end` IS NULL OR
+    `lease end` <= ?2) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor id, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id
-SELECT `The "Id"` FROM (SELECT `The "Id"` AS rowq_1 FROM `main`.`Two "Words"` FORCE INDEX (`claim`)
-    WHERE `The "Id"` > ?1 AND `select` = ?2 AND (`lease end` IS NULL OR `lease end` <= ?3) AND
-    COALESCE(`The "Id"` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `main`.`Two "Words"` ON
-    `The "Id"` = rowq_1 WHERE `select` = ?2 AND (`lease end` IS NULL OR `lease end` <= ?3) ORDER BY
-    rowq_1 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 cursor id, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, size
+SELECT `The "Id"`, 0 + COALESCE(LENGTH(`payload`), 0) FROM (SELECT `The "Id"` AS rowq_1 FROM
+    `main`.`Two "Words"` FORCE INDEX (`claim`) WHERE `The "Id"` > ?1 AND `select` = ?2 AND (`lease
+    end` IS NULL OR `lease end` <= ?3) AND COALESCE(`The "Id"` NOT IN (?4...), true)) AS rowq_due
+    STRAIGHT_JOIN `main`.`Two "Words"` ON `The "Id"` = rowq_1 WHERE `select` = ?2 AND (`lease end`
+    IS NULL OR `lease end` <= ?3) ORDER BY rowq_1 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `main`.`Two "Words"` SET `lease end` = ?1 WHERE `The "Id"` IN (?2...);

@@ -91,61 +91,68 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- advisory_usual
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER
-    BY "retry_after", "id" LIMIT $4) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
+    FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) AND
+    NOT (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "retry_after", "id" LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
     rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs"
     WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
-    0) = rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) IS
+    0) = rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) AND
+    NOT (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)))
+    IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" =
+    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, "payload" AS c3,
+    "retry_after" AS c4) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
+    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
+    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed
+    WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1,
+    c2, c3, c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
+    rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 suspects above, $7 limit, $8 locks, $9 ids -> lock, seen, awaited, id, attempt, due time, payload, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
+    FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND
+    COALESCE("id" <> ALL($5), true) AND NOT (COALESCE("attempt", 1) + 0 > $6 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "retry_after", "id" LIMIT $7) AS
+    rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
+    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
+    "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $6 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))) IS
     TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken
     AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
     "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING
     "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, "payload" AS c3, "retry_after" AS c4)
     SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
     string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4 FROM
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $7)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($8 AS bigint[])) AND rowq_id <> ALL(CAST($9 AS bigint[]))), c0, c1, c2, c3, c4 FROM
     (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
     LEFT JOIN rowq_taken ON true;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, due time, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND
-    COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6) AS rowq_row), rowq_tried
-    AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN
-    COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "queue" = $3 AND "retry_after" <= $4
-    AND COALESCE("id" <> ALL($5), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
-    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
-    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
-    2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "retry_after" AS c2, "payload" AS c3, "retry_after" AS c4) SELECT rowq_lock, CASE WHEN rowq_lock
-    IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
-    text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
-    rowq_tried), $6)) AS rowq_passed WHERE rowq_lock = ANY(CAST($7 AS bigint[])) AND rowq_id <>
-    ALL(CAST($8 AS bigint[]))), c0, c1, c2, c3, c4 FROM (SELECT set_config('synchronous_commit',
-    'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
-
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, payload, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
-    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER
-    BY "retry_after", "id" LIMIT $4) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
+    FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) AND
+    NOT (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "retry_after", "id" LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
     rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs"
     WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
-    0) = rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) IS
-    TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken
-    AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2, "payload" AS c3,
-    "retry_after" AS c4 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO
-    KEY UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
-    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
-    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed
-    WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1,
-    c2, c3, c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
-    rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    0) = rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) AND
+    NOT (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)))
+    IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2, "payload"
+    AS c3, "retry_after" AS c4 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id
+    FOR NO KEY UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT
+    count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM
+    (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried),
+    $5)) AS rowq_passed WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS
+    bigint[]))), c0, c1, c2, c3, c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS
+    rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
 -- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -175,9 +182,10 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id"
-    <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4;
+    <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) ORDER BY "retry_after", "id" LIMIT $5;
 
 -- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -303,7 +311,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_full
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
@@ -312,38 +320,44 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) AS rowq_lock FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after"
-    <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $4) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
-    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
-    100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <>
-    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4) AS
-    rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
-    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
-    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3),
-    true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
-    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" =
-    rowq_id AND NOT (COALESCE("attempt", 1) + 0 BETWEEN 25 AND 25) RETURNING "id" AS c0, "attempt" -
-    1 AS c1, "retry_after" AS c2, "headers" AS c3, "priority" + 0 AS c4, "payload" AS c5, "priority"
-    AS c6, "retry_after" AS c7) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*)
-    FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT
-    rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS
-    rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS
-    bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM (SELECT set_config('synchronous_commit', 'off',
-    true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) ORDER BY
+    "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
+    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
+    0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND
+    COALESCE("id" <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) ORDER BY "priority", "retry_after", "id" LIMIT
+    $5) AS rowq_rest LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due
+    WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE
+    "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) =
+    rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id"
+    <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 25))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock))
+    END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647
+    THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id"
+    = rowq_id AND NOT (COALESCE("attempt", 1) + 0 BETWEEN 25 AND 25) RETURNING "id" AS c0, "attempt"
+    - 1 AS c1, "retry_after" AS c2, "headers" AS c3, "priority" + 0 AS c4, "payload" AS c5,
+    "priority" AS c6, "retry_after" AS c7) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN
+    (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',')
+    FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $5)) AS rowq_passed WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <>
+    ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit, $8 locks, $9 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 suspects above, $8 limit, $9 locks, $10 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
-    "retry_after" <= $5 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($6), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $7) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT *
+    "retry_after" <= $5 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($6), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $7 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) ORDER BY
+    "priority", "retry_after", "id" LIMIT $8) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT *
     FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM
     "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS
     text), ''), 0) = rowq_lock AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL
-    AND COALESCE("id" <> ALL($6), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
+    AND COALESCE("id" <> ALL($6), true) AND NOT (COALESCE("attempt", 1) + 0 > $7 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
     2 END FROM rowq_tried WHERE "id" = rowq_id AND NOT (COALESCE("attempt", 1) + 0 BETWEEN 25 AND
@@ -351,12 +365,12 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     + 0 AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7) SELECT rowq_lock, CASE WHEN
     rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
     CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
-    COALESCE((SELECT rowq_place FROM rowq_tried), $7)) AS rowq_passed WHERE rowq_lock = ANY(CAST($8
-    AS bigint[])) AND rowq_id <> ALL(CAST($9 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM
+    COALESCE((SELECT rowq_place FROM rowq_tried), $8)) AS rowq_passed WHERE rowq_lock = ANY(CAST($9
+    AS bigint[])) AND rowq_id <> ALL(CAST($10 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM
     (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
     LEFT JOIN rowq_taken ON true;
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
@@ -365,26 +379,29 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) AS rowq_lock FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after"
-    <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $4) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
-    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
-    100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <>
-    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4) AS
-    rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
-    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
-    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3),
-    true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
-    rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2, "headers"
-    AS c3, "priority" + 0 AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7 FROM "jobs"
-    AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF rowq_row) SELECT
-    rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
-    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6,
-    c7 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried
-    ON true LEFT JOIN rowq_taken ON true;
+    <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) ORDER BY
+    "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
+    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
+    0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND
+    COALESCE("id" <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) ORDER BY "priority", "retry_after", "id" LIMIT
+    $5) AS rowq_rest LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due
+    WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE
+    "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) =
+    rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id"
+    <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 25))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock))
+    END LIMIT 1), rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS
+    c2, "headers" AS c3, "priority" + 0 AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS
+    c7 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF
+    rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due)
+    END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock
+    FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed WHERE
+    rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3,
+    c4, c5, c6, c7 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
+    rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
 -- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -414,7 +431,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND COALESCE("id" <> ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -422,11 +439,13 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
-    AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS
-    rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM
-    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
-    AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <>
-    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4;
+    AND COALESCE("id" <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) ORDER BY "priority", "retry_after", "id" LIMIT
+    $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after"
+    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
+    100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <>
+    ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN
+    3 AND 25)) ORDER BY "priority", "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5;
 
 -- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
@@ -501,7 +520,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- advisory_keyed
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, partition key, job priority, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, partition key, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
@@ -510,49 +529,55 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id,
     hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
     "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND
-    COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_row)
-    AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT
-    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
-    <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS
-    rowq_rest LIMIT $4) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE
-    WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id
-    AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) IS TRUE FOR NO KEY
-    UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE
-    "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
-    > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "retry_after" AS c2, CAST("account" AS text) AS c3, "priority" + 0 AS c4,
-    "payload" AS c5, "priority" AS c6, "retry_after" AS c7) SELECT rowq_lock, CASE WHEN rowq_lock IS
-    NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
-    text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
-    rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <>
-    ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
+    COALESCE("id" <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id"
+    LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id,
+    hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
+    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
+    AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "priority", "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5) AS rowq_row),
+    rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
+    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
+    "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))) IS
+    TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken
+    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
+    "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING
+    "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, CAST("account" AS text) AS c3, "priority"
+    + 0 AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7) SELECT rowq_lock, CASE WHEN
+    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
+    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
+    COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed WHERE rowq_lock = ANY(CAST($6
+    AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM
+    (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
+    LEFT JOIN rowq_taken ON true;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit, $8 locks, $9 ids -> lock, seen, awaited, id, attempt, due time, partition key, job priority, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 suspects above, $8 limit, $9 locks, $10 ids -> lock, seen, awaited, id, attempt, due time, partition key, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
-    "retry_after" <= $5 AND COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id"
-    LIMIT $7) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    "retry_after" <= $5 AND COALESCE("id" <> ALL($6), true) AND NOT (COALESCE("attempt", 1) + 0 > $7
+    AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after",
+    "id" LIMIT $8) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
     pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
     (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "queue" = $4 AND "retry_after" <= $5 AND COALESCE("id" <> ALL($6), true)) IS TRUE FOR NO KEY
-    UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE
-    "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
-    > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "retry_after" AS c2, CAST("account" AS text) AS c3, "priority" + 0 AS c4,
-    "payload" AS c5, "priority" AS c6, "retry_after" AS c7) SELECT rowq_lock, CASE WHEN rowq_lock IS
-    NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
-    text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
-    rowq_tried), $7)) AS rowq_passed WHERE rowq_lock = ANY(CAST($8 AS bigint[])) AND rowq_id <>
-    ALL(CAST($9 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
+    "queue" = $4 AND "retry_after" <= $5 AND COALESCE("id" <> ALL($6), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $7 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))) IS
+    TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken
+    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
+    "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING
+    "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, CAST("account" AS text) AS c3, "priority"
+    + 0 AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7) SELECT rowq_lock, CASE WHEN
+    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
+    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
+    COALESCE((SELECT rowq_place FROM rowq_tried), $8)) AS rowq_passed WHERE rowq_lock = ANY(CAST($9
+    AS bigint[])) AND rowq_id <> ALL(CAST($10 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM
+    (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
+    LEFT JOIN rowq_taken ON true;
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, partition key, job priority, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, partition key, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
@@ -561,23 +586,27 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id,
     hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
     "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND
-    COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_row)
-    AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT
-    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
-    <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS
-    rowq_rest LIMIT $4) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE
-    WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id
-    AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) IS TRUE FOR NO KEY
-    UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id"
-    AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2, CAST("account" AS text) AS c3,
-    "priority" + 0 AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7 FROM "jobs" AS
-    rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF rowq_row) SELECT
-    rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    COALESCE("id" <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id"
+    LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id,
+    hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
+    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
+    AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "priority", "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5) AS rowq_row),
+    rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
+    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
+    "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))) IS
+    TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken
+    AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2, CAST("account" AS
+    text) AS c3, "priority" + 0 AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7 FROM
+    "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF rowq_row)
+    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
     string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6,
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6,
     c7 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried
     ON true LEFT JOIN rowq_taken ON true;
 
@@ -609,18 +638,20 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
     FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
     (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
     "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <=
-    $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS
-    rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM
-    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
-    AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4;
+    $2 AND COALESCE("id" <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id"
+    LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)
+    AND NOT (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND
+    2147483647)) ORDER BY "priority", "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5;
 
 -- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -647,7 +678,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- advisory_one_queue
 
--- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids, $3 suspects above, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -655,48 +686,53 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
     COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" =
-    rowq_priority AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $3) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
-    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
-    100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $3) AS rowq_rest LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED
-    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
-    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "retry_after" <= $1 AND COALESCE("id"
-    <> ALL($2), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock))
-    END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647
-    THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id"
-    = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, "headers" AS c3,
-    "priority" + 0 AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7) SELECT rowq_lock,
-    CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
-    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6,
-    c7 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried
-    ON true LEFT JOIN rowq_taken ON true;
-
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
-    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND
-    COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6) AS rowq_row),
+    rowq_priority AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $3 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_row) AS rowq_first UNION ALL SELECT *
+    FROM (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text),
+    ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities
+    WHERE rowq_number = 100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $3 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4) AS rowq_row),
     rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
     pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
     (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED),
-    NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" =
-    CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1
-    ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "retry_after" AS c2, "headers" AS c3, "priority" + 0 AS c4, "payload" AS c5, "priority" AS c6,
-    "retry_after" AS c7) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
-    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
-    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $6)) AS rowq_passed
-    WHERE rowq_lock = ANY(CAST($7 AS bigint[])) AND rowq_id <> ALL(CAST($8 AS bigint[]))), c0, c1,
-    c2, c3, c4, c5, c6, c7 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one
-    LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) AND NOT (COALESCE("attempt", 1) + 0 > $3
+    AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))) IS TRUE FOR NO KEY UPDATE SKIP
+    LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET
+    "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
+    "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" -
+    1 AS c1, "retry_after" AS c2, "headers" AS c3, "priority" + 0 AS c4, "payload" AS c5, "priority"
+    AS c6, "retry_after" AS c7) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*)
+    FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT
+    rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS
+    rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS
+    bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM (SELECT set_config('synchronous_commit', 'off',
+    true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 suspects above, $7 limit, $8 locks, $9 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
+    FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND
+    COALESCE("id" <> ALL($5), true) AND NOT (COALESCE("attempt", 1) + 0 > $6 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id"
+    LIMIT $7) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
+    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
+    "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true) AND NOT (COALESCE("attempt", 1) + 0 > $6
+    AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))) IS TRUE FOR NO KEY UPDATE SKIP
+    LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET
+    "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
+    "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" -
+    1 AS c1, "retry_after" AS c2, "headers" AS c3, "priority" + 0 AS c4, "payload" AS c5, "priority"
+    AS c6, "retry_after" AS c7) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*)
+    FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT
+    rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $7)) AS
+    rowq_passed WHERE rowq_lock = ANY(CAST($8 AS bigint[])) AND rowq_id <> ALL(CAST($9 AS
+    bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM (SELECT set_config('synchronous_commit', 'off',
+    true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
+-- claim: $1 now, $2 excluded ids, $3 suspects above, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -704,25 +740,29 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
     COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" =
-    rowq_priority AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $3) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
-    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
-    100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $3) AS rowq_rest LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED
-    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
-    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "retry_after" <= $1 AND COALESCE("id"
-    <> ALL($2), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock))
-    END LIMIT 1), rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS
-    c2, "headers" AS c3, "priority" + 0 AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS
-    c7 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF
-    rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due)
-    END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock
-    FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed WHERE
-    rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1, c2, c3,
-    c4, c5, c6, c7 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
-    rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    rowq_priority AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $3 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_row) AS rowq_first UNION ALL SELECT *
+    FROM (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text),
+    ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities
+    WHERE rowq_number = 100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $3 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4) AS rowq_row),
+    rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
+    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
+    "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) AND NOT (COALESCE("attempt", 1) + 0 > $3
+    AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))) IS TRUE FOR NO KEY UPDATE SKIP
+    LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id" AS c0,
+    COALESCE("attempt", 1) AS c1, "retry_after" AS c2, "headers" AS c3, "priority" + 0 AS c4,
+    "payload" AS c5, "priority" AS c6, "retry_after" AS c7 FROM "jobs" AS rowq_row JOIN rowq_tried
+    ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock
+    IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
+    text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <>
+    ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6, c7 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
 
 -- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -769,17 +809,20 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true));
 
--- probing the head of the queue: $1 now, $2 excluded ids, $3 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 now, $2 excluded ids, $3 suspects above, $4 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" = rowq_priority AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $3) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
-    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority
-    FROM rowq_priorities WHERE rowq_number = 100) AND "retry_after" <= $1 AND COALESCE("id" <>
-    ALL($2), true) ORDER BY "priority", "retry_after", "id" LIMIT $3) AS rowq_rest LIMIT $3;
+    "priority" = rowq_priority AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $3 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_row) AS rowq_first UNION ALL SELECT *
+    FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT
+    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "retry_after" <= $1 AND
+    COALESCE("id" <> ALL($2), true) AND NOT (COALESCE("attempt", 1) + 0 > $3 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id"
+    LIMIT $4) AS rowq_rest LIMIT $4;
 
 -- finding unfinished jobs -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
@@ -833,61 +876,68 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- advisory_rows
 
--- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, attempt, data, data, data
+-- claim: $1 excluded ids, $2 suspects above, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
     COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE COALESCE("id" <> ALL($1),
-    true) ORDER BY "id" LIMIT $2) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due
-    WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE
-    "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/'
-    || COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($1), true)) IS
+    true) AND NOT (COALESCE("attempt", 1) + 0 > $2 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND
+    2147483647)) ORDER BY "id" LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
+    rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs"
+    WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '')
+    || '/' || COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($1),
+    true) AND NOT (COALESCE("attempt", 1) + 0 > $2 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND
+    2147483647))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END
+    LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647
+    THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id"
+    = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "id" AS c2, "account" AS c3, "cents" AS c4)
+    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1, c2, c3, c4 FROM
+    (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
+    LEFT JOIN rowq_taken ON true;
+
+-- claim: $1 cursor id, $2 excluded ids, $3 suspects above, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, data, data, data
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
+    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE ("id") > ($1) AND
+    COALESCE("id" <> ALL($2), true) AND NOT (COALESCE("attempt", 1) + 0 > $3 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "id" LIMIT $4) AS rowq_row),
+    rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
+    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
+    COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($2), true) AND NOT
+    (COALESCE("attempt", 1) + 0 > $3 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))) IS
     TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken
     AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
     "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING
     "id" AS c0, "attempt" - 1 AS c1, "id" AS c2, "account" AS c3, "cents" AS c4) SELECT rowq_lock,
     CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
     string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $2)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($3 AS bigint[])) AND rowq_id <> ALL(CAST($4 AS bigint[]))), c0, c1, c2, c3, c4 FROM
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4 FROM
     (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
     LEFT JOIN rowq_taken ON true;
 
--- claim: $1 cursor id, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, data, data, data
-WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
-    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
-    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE ("id") > ($1) AND
-    COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED
-    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
-    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS text), ''), 0) =
-    rowq_lock AND COALESCE("id" <> ALL($2), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
-    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
-    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
-    2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "id" AS
-    c2, "account" AS c3, "cents" AS c4) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT
-    count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM
-    (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried),
-    $3)) AS rowq_passed WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS
-    bigint[]))), c0, c1, c2, c3, c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS
-    rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
-
--- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, attempt, data, data, data
+-- claim: $1 excluded ids, $2 suspects above, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
     COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE COALESCE("id" <> ALL($1),
-    true) ORDER BY "id" LIMIT $2) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due
-    WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE
-    "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/'
-    || COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($1), true)) IS
-    TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken
-    AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "id" AS c2, "account" AS c3, "cents" AS c4
-    FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF
-    rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due)
-    END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock
-    FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $2)) AS rowq_passed WHERE
-    rowq_lock = ANY(CAST($3 AS bigint[])) AND rowq_id <> ALL(CAST($4 AS bigint[]))), c0, c1, c2, c3,
-    c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried
-    ON true LEFT JOIN rowq_taken ON true;
+    true) AND NOT (COALESCE("attempt", 1) + 0 > $2 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND
+    2147483647)) ORDER BY "id" LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
+    rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs"
+    WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '')
+    || '/' || COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($1),
+    true) AND NOT (COALESCE("attempt", 1) + 0 > $2 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND
+    2147483647))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END
+    LIMIT 1), rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "id" AS c2, "account"
+    AS c3, "cents" AS c4 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO
+    KEY UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
+    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
+    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed
+    WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1,
+    c2, c3, c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
+    rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
 -- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -931,8 +981,9 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE COALESCE("id" <> ALL($2), true));
 
--- probing the head of the queue: $1 excluded ids, $2 limit -> id
-SELECT "id" FROM "jobs" WHERE COALESCE("id" <> ALL($1), true) ORDER BY "id" LIMIT $2;
+-- probing the head of the queue: $1 excluded ids, $2 suspects above, $3 limit -> id
+SELECT "id" FROM "jobs" WHERE COALESCE("id" <> ALL($1), true) AND NOT (COALESCE("attempt", 1) + 0 >
+    $2 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "id" LIMIT $3;
 
 -- finding unfinished jobs: $1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;

@@ -8,21 +8,27 @@ SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) A
 SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
     COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 expiry -> id, token, payload
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("locked_until" IS NULL OR
-    "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY
-    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4 FROM (SELECT * FROM
-    rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id" AS o0)
-    SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+-- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 max bytes, $5 expiry -> id, token, payload
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT "id" AS rowq_id, 0 + COALESCE(octet_length(CAST("payload"
+    AS text)), 0) AS rowq_size FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1)
+    AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED) AS
+    rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST($4 AS bigint)), rowq_taken AS
+    (UPDATE "jobs" SET "locked_until" = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT
+    1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS
+    c0, "locked_until" AS c1, "payload" AS c2, "id" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER
+    BY o0;
 
--- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") > ($1) AND
-    ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
-    "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" =
-    $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
-    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1,
-    "payload" AS c2, "id" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+-- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 max bytes, $6 expiry -> id, token, payload
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT "id" AS rowq_id, 0 + COALESCE(octet_length(CAST("payload"
+    AS text)), 0) AS rowq_size FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR
+    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR NO KEY
+    UPDATE SKIP LOCKED) AS rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST($5 AS
+    bigint)), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6 FROM (SELECT * FROM rowq_due,
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
+    AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id" AS o0) SELECT c0,
+    c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -134,35 +140,46 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED;
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) ORDER BY "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 suspects above, $8 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
     "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
-    ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED;
+    ALL($6), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $7 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "retry_after", "id" LIMIT $8 FOR
+    NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, due time, payload, retry_after, lease expired
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
-    END AS rowq_expired FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND ("locked_until"
-    IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY "retry_after",
-    "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit, $7 max bytes, $8 expiry -> id, attempt, token, due time, payload, retry_after, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT "id" AS rowq_id, 0 + COALESCE(octet_length(CAST("payload"
+    AS text)), 0) AS rowq_size, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM
+    "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until"
+    <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER
+    BY "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_sized WHERE
+    rowq_total - rowq_size < CAST($7 AS bigint)), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
-    2 END, "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    2 END, "locked_until" = $8 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
     rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
     "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "payload" AS c4, "retry_after"
     AS c5, rowq_expired AS c6, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5, c6
     FROM rowq_taken ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, attempt, token, due time, payload, retry_after, lease expired
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
-    END AS rowq_expired FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
-    "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
-    ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED), rowq_taken
-    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
-    "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $8 FROM (SELECT * FROM
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 suspects above, $8 limit, $9 max bytes, $10 expiry -> id, attempt, token, due time, payload, retry_after, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT "id" AS rowq_id, 0 + COALESCE(octet_length(CAST("payload"
+    AS text)), 0) AS rowq_size, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM
+    "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND
+    ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) AND NOT
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $7 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) ORDER BY "retry_after", "id" LIMIT $8 FOR NO KEY UPDATE SKIP LOCKED)
+    AS rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST($9 AS bigint)), rowq_taken AS
+    (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
+    "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $10 FROM (SELECT * FROM
     rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
     rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
     "retry_after" AS c3, "payload" AS c4, "retry_after" AS c5, rowq_expired AS c6, "retry_after" AS
@@ -241,10 +258,11 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
     NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "retry_after", "id" LIMIT $5;
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) ORDER BY "retry_after", "id" LIMIT $6;
 
 -- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -289,36 +307,44 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id"
     ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY
     "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, due time, payload, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 max bytes, $7 expiry -> id, token, due time, payload, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT * FROM (SELECT "id" AS rowq_id, 0 +
+    COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size FROM "jobs" WHERE "queue" = $1
     AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id"
     <> ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS
-    rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1 AND
-    "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
-    ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS
-    rowq_second LIMIT $5), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6 FROM (SELECT * FROM
-    rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "retry_after" AS c2, "payload"
-    AS c3, "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM
-    rowq_taken ORDER BY o0, o1;
+    rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, 0 +
+    COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size FROM "jobs" WHERE "queue" = $1
+    AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id"
+    <> ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS
+    rowq_second LIMIT $5) AS rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST($6 AS
+    bigint)), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $7 FROM (SELECT * FROM rowq_due,
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
+    AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "retry_after" AS c2, "payload" AS c3,
+    "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken
+    ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, due time, payload, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 max bytes, $9 expiry -> id, token, due time, payload, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT * FROM (SELECT "id" AS rowq_id, 0 +
+    COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS
     NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id"
     LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_range1 UNION ALL SELECT * FROM (SELECT "id" AS
-    rowq_id FROM "jobs" WHERE "id" > CASE WHEN CAST($1 AS timestamp with time zone) IS NULL THEN
-    CAST($2 AS bigint) END AND "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7
-    FOR NO KEY UPDATE SKIP LOCKED) AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id
-    FROM "jobs" WHERE CAST($1 AS timestamp with time zone) IS NOT NULL AND "queue" = $3 AND
-    "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
-    ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED) AS
-    rowq_range3 LIMIT $7), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8 FROM (SELECT * FROM
-    rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "retry_after" AS c2, "payload"
-    AS c3, "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM
-    rowq_taken ORDER BY o0, o1;
+    rowq_id, 0 + COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size FROM "jobs" WHERE
+    "id" > CASE WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS bigint) END AND
+    "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
+    COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP
+    LOCKED) AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, 0 +
+    COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size FROM "jobs" WHERE CAST($1 AS
+    timestamp with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY
+    "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7) AS
+    rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST($8 AS bigint)), rowq_taken AS
+    (UPDATE "jobs" SET "locked_until" = $9 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT
+    1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS
+    c0, "locked_until" AS c1, "retry_after" AS c2, "payload" AS c3, "retry_after" AS c4,
+    "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken ORDER BY o0, o1;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -426,28 +452,34 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 SELECT set_config('rowq.group_taken', CAST(pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS
     text), CAST(CAST('"jobs"' AS regclass) AS bigint))) AS text), true);
 
--- claim: $1 queue, $2 lease cutoff
-UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM "jobs" WHERE "queue"
-    = $1 AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken')
-    = 'true' FOR NO KEY UPDATE SKIP LOCKED));
+-- claim: $1 crash mark, $2 queue, $3 lease cutoff, $4 first lease
+UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM "jobs" WHERE "queue" =
+    $2 AND "processed_at" IS NULL AND "locked_until" <= $3 AND "locked_until" > $4 AND
+    current_setting('rowq.group_taken') = 'true' FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, headers, job priority, payload, priority, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT CASE WHEN
-    "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $2 AND "priority" >
+-- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 first lease, $7 max bytes, $8 expiry -> id, attempt, token, due time, headers, job priority, payload, priority, retry_after, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT "id" AS rowq_id, 0 + CASE WHEN pg_column_size("headers") >
+    1024 THEN octet_length(CAST("headers" AS text)) ELSE 0 END +
+    COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size, CASE WHEN "locked_until" IS NOT
+    NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= $1
+    THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $2 AND "priority" >
     rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS NULL ORDER BY "priority",
     "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "queue" = $2 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AS
     rowq_first) AND "queue" = $2 AND "retry_after" <= $1 AND "processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
-    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $2 AND "processed_at" IS NULL AND "locked_until" IS
-    NOT NULL) AND current_setting('rowq.group_taken') = 'true' FOR NO KEY UPDATE SKIP LOCKED),
-    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $5 FROM
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $2 AND
+    "processed_at" IS NULL AND "locked_until" > $6) AND current_setting('rowq.group_taken') = 'true'
+    FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST($7
+    AS bigint)), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647
+    THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $8 FROM
     (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
     WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
     AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS c6, "priority"
-    AS c7, "retry_after" AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1,
-    c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after" AS o1, "id" AS
+    o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -549,33 +581,39 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_fifo_all
 
--- claim: $1 lease cutoff
-UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM "jobs" WHERE "queue"
-    = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS
-    NULL AND "locked_until" <= $1 FOR NO KEY UPDATE SKIP LOCKED));
+-- claim: $1 crash mark, $2 lease cutoff, $3 first lease
+UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM "jobs" WHERE "queue" =
+    ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS NULL
+    AND "locked_until" <= $2 AND "locked_until" > $3 FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, due time, headers, queue, job priority, payload, priority, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 suspects above, $5 first lease, $6 max bytes, $7 expiry -> id, attempt, token, due time, headers, queue, job priority, payload, priority, retry_after, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
-    rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
-    (SELECT CASE WHEN "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" =
-    rowq_group AND "priority" > rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS
-    NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id",
-    "priority", "retry_after" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL
-    ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "queue" =
-    rowq_group AND "retry_after" <= $1 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) AND NOT EXISTS (SELECT 1 FROM "jobs"
-    WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" IS NOT NULL) FOR NO KEY
-    UPDATE SKIP LOCKED) AS rowq_head), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN
-    "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2
-    END, "locked_until" = $4 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
-    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "queue" AS c5,
-    "priority" + 0 AS c6, "payload" AS c7, "priority" AS c8, "retry_after" AS c9, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken
-    ORDER BY o0, o1, o2;
+    rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id, 0 + CASE WHEN
+    pg_column_size("headers") > 1024 THEN octet_length(CAST("headers" AS text)) ELSE 0 END +
+    COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size, CASE WHEN "locked_until" IS NOT
+    NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= $1
+    THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "priority" >
+    rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS NULL ORDER BY "queue",
+    "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM
+    "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
+    "retry_after", "id" LIMIT 1) AS rowq_first) AND "queue" = rowq_group AND "retry_after" <= $1 AND
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
+    ALL($3), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $4 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) AND NOT EXISTS (SELECT 1 FROM "jobs"
+    WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > $5) FOR NO KEY UPDATE
+    SKIP LOCKED) AS rowq_head) AS rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST($6 AS
+    bigint)), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647
+    THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $7 FROM
+    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
+    AS c2, "retry_after" AS c3, "headers" AS c4, "queue" AS c5, "priority" + 0 AS c6, "payload" AS
+    c7, "priority" AS c8, "retry_after" AS c9, rowq_expired AS c10, "priority" AS o0, "retry_after"
+    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9, c10 FROM rowq_taken ORDER BY
+    o0, o1, o2;
 
--- claim: $1 destination, $2 now, $3 lease cutoff, $4 excluded ids, $5 held groups, $6 limit -> queue
+-- claim: $1 destination, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 held groups, $7 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT
@@ -586,14 +624,16 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM
     "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
     "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= $2 AND "processed_at" IS NULL
-    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND
-    COALESCE(CAST("queue" AS text) NOT IN (SELECT unnest(CAST($5 AS text[]))), true)) AND NOT EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" >
-    $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"'
-    AS regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) AND COALESCE(CAST("queue" AS text) NOT IN (SELECT unnest(CAST($6 AS
+    text[]))), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
+    "processed_at" IS NULL AND "locked_until" > $3) THEN
+    pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) END LIMIT $7) SELECT rowq_group FROM rowq_free WHERE (SELECT
     set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
--- claim: $1 queue, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids, $6 held groups, $7 limit -> queue
+-- claim: $1 queue, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids, $6 suspects above, $7 held groups, $8 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" > $1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE
     "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE
@@ -605,12 +645,13 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     "retry_after" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY
     "queue", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= $3 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
-    ALL($5), true) AND COALESCE(CAST("queue" AS text) NOT IN (SELECT unnest(CAST($6 AS text[]))),
-    true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS
-    NULL AND "locked_until" > $4) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS
-    text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $7) SELECT rowq_group FROM
-    rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true)
-    FROM rowq_free) IS NOT NULL;
+    ALL($5), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $6 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) AND COALESCE(CAST("queue" AS text) NOT IN
+    (SELECT unnest(CAST($7 AS text[]))), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" =
+    rowq_group AND "processed_at" IS NULL AND "locked_until" > $4) THEN
+    pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) END LIMIT $8) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -712,7 +753,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 skips suspects, $6 limit -> id, priority, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -721,8 +762,8 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
     AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
-    ("locked_until" IS NOT NULL AND $5 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND
-    CASE WHEN "locked_until" IS NULL THEN true WHEN
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 25)) AND CASE WHEN "locked_until" IS NULL THEN true WHEN
     pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
     AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
@@ -730,77 +771,87 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT
     rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
     <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND
-    COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL AND $5 = 1 AND
-    (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND CASE WHEN "locked_until" IS NULL THEN true
-    WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text),
+    COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) +
+    0 > $5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) AND CASE WHEN "locked_until" IS NULL
+    THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text),
     CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
     pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
     regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO
     KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 skips suspects, $9 limit -> id, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 suspects above, $9 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until"
     IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND NOT ("locked_until" IS
-    NOT NULL AND $8 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND CASE WHEN
-    "locked_until" IS NULL THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' ||
-    CAST("id" AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
-    pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $9 FOR NO
-    KEY UPDATE SKIP LOCKED;
+    NOT NULL AND COALESCE("attempt", 1) + 0 > $8 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25))
+    AND CASE WHEN "locked_until" IS NULL THEN true WHEN
+    pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
+    AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
+    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
+    "retry_after", "id" LIMIT $9 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 skips suspects, $6 limit, $7 expiry -> id, attempt, token, due time, headers, job priority, payload, priority, retry_after, lease expired
-WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit, $7 max bytes, $8 expiry -> id, attempt, token, due time, headers, job priority, payload, priority, retry_after, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority AND "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1),
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS
-    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE
-    "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
-    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
-    ("locked_until" IS NOT NULL AND $5 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND
-    CASE WHEN "locked_until" IS NULL THEN true WHEN
+    rowq_id, 0 + CASE WHEN pg_column_size("headers") > 1024 THEN octet_length(CAST("headers" AS
+    text)) ELSE 0 END + COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size, CASE WHEN
+    "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE "priority" =
+    rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 25)) AND CASE WHEN "locked_until" IS NULL THEN true WHEN
     pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
     AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
     "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL
-    SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS
-    rowq_expired FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
-    ("locked_until" IS NOT NULL AND $5 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND
+    SELECT * FROM (SELECT "id" AS rowq_id, 0 + CASE WHEN pg_column_size("headers") > 1024 THEN
+    octet_length(CAST("headers" AS text)) ELSE 0 END + COALESCE(octet_length(CAST("payload" AS
+    text)), 0) AS rowq_size, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM
+    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
+    AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL
+    OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL
+    AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) AND CASE
+    WHEN "locked_until" IS NULL THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease '
+    || CAST("id" AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
+    pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO
+    KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6) AS rowq_row) AS rowq_sized WHERE rowq_total -
+    rowq_size < CAST($7 AS bigint)), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN
+    "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2
+    END, "locked_until" = $8 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0
+    AS c5, "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS
+    o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM
+    rowq_taken ORDER BY o0, o1, o2;
+
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 suspects above, $9 limit, $10 max bytes, $11 expiry -> id, attempt, token, due time, headers, job priority, payload, priority, retry_after, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT "id" AS rowq_id, 0 + CASE WHEN pg_column_size("headers") >
+    1024 THEN octet_length(CAST("headers" AS text)) ELSE 0 END +
+    COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size, CASE WHEN "locked_until" IS NOT
+    NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2,
+    $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until" IS
+    NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND NOT ("locked_until" IS NOT
+    NULL AND COALESCE("attempt", 1) + 0 > $8 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) AND
     CASE WHEN "locked_until" IS NULL THEN true WHEN
     pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
     AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
-    "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6), rowq_taken
-    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
-    "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $7 FROM (SELECT * FROM
-    rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
-    "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS c6, "priority" AS c7,
-    "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
-    SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0, o1, o2;
-
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 skips suspects, $9 limit, $10 expiry -> id, attempt, token, due time, headers, job priority, payload, priority, retry_after, lease expired
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
-    END AS rowq_expired FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
-    "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND NOT ("locked_until" IS NOT NULL
-    AND $8 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND CASE WHEN "locked_until" IS
-    NULL THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
-    pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $9 FOR NO
-    KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
-    = $10 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
-    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS
-    c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after"
-    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0,
-    o1, o2;
+    "retry_after", "id" LIMIT $9 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_sized WHERE
+    rowq_total - rowq_size < CAST($10 AS bigint)), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
+    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
+    2 END, "locked_until" = $11 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0
+    AS c5, "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS
+    o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM
+    rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -888,7 +939,7 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 skips suspects, $6 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -897,8 +948,8 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
     AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
-    ("locked_until" IS NOT NULL AND $5 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) AND
-    CASE WHEN "locked_until" IS NULL THEN true WHEN
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 25)) AND CASE WHEN "locked_until" IS NULL THEN true WHEN
     pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
     AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
     AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
@@ -906,12 +957,13 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM
     rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
-    ALL($4), true) AND NOT ("locked_until" IS NOT NULL AND $5 = 1 AND (COALESCE("attempt", 1) + 0
-    BETWEEN 24 AND 25)) AND CASE WHEN "locked_until" IS NULL THEN true WHEN
-    pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
-    AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
-    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
-    "retry_after", "id" LIMIT $6) AS rowq_rest LIMIT $6;
+    ALL($4), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) AND CASE WHEN "locked_until" IS NULL THEN true
+    WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
+    pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $6) AS
+    rowq_rest LIMIT $6;
 
 -- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
@@ -991,64 +1043,78 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
     FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
     (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
     "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <=
-    $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
-    ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
-    rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
-    $1 AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND
-    COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY
-    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
+    $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND
+    NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1)
+    + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY
+    UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND ("locked_until" IS NULL OR
+    "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL
+    AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest
+    LIMIT $6;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 suspects above, $9 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND ("locked_until" IS NULL OR "locked_until"
-    <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR
-    NO KEY UPDATE SKIP LOCKED;
+    <= $6) AND COALESCE("id" <> ALL($7), true) AND NOT ("locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 > $8 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER
+    BY "priority", "retry_after", "id" LIMIT $9 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, due time, partition key, job priority, payload, priority, retry_after, lease expired
-WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit, $7 max bytes, $8 expiry -> id, attempt, token, due time, partition key, job priority, payload, priority, retry_after, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
     "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
     rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
-    (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM
-    "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
-    rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL
-    THEN 1 END AS rowq_expired FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM
+    (SELECT "id" AS rowq_id, 0 + COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size,
+    CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE "priority" =
+    rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND ("locked_until" IS NULL OR
+    "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL
+    AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
+    rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, 0 +
+    COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size, CASE WHEN "locked_until" IS NOT
+    NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM
     rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5),
-    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $6 FROM
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE
+    SKIP LOCKED) AS rowq_rest LIMIT $6) AS rowq_row) AS rowq_sized WHERE rowq_total - rowq_size <
+    CAST($7 AS bigint)), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
+    = $8 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
+    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "locked_until" AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4, "priority" + 0 AS c5,
+    "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken
+    ORDER BY o0, o1, o2;
+
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 suspects above, $9 limit, $10 max bytes, $11 expiry -> id, attempt, token, due time, partition key, job priority, payload, priority, retry_after, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT "id" AS rowq_id, 0 + COALESCE(octet_length(CAST("payload"
+    AS text)), 0) AS rowq_size, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM
+    "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND "retry_after"
+    <= $5 AND ("locked_until" IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true)
+    AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $8 AND (COALESCE("attempt",
+    1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id" LIMIT $9 FOR NO KEY
+    UPDATE SKIP LOCKED) AS rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST($10 AS
+    bigint)), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647
+    THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $11 FROM
     (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
     WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
     AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4, "priority" + 0 AS c5, "payload" AS
     c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after"
     AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0,
     o1, o2;
-
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 expiry -> id, attempt, token, due time, partition key, job priority, payload, priority, retry_after, lease expired
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
-    END AS rowq_expired FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
-    "queue" = $4 AND "retry_after" <= $5 AND ("locked_until" IS NULL OR "locked_until" <= $6) AND
-    COALESCE("id" <> ALL($7), true) ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR NO KEY
-    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
-    = $9 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
-    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4, "priority" + 0 AS c5,
-    "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken
-    ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1123,19 +1189,22 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
     NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
     FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
     (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
     "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <=
-    $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
-    ORDER BY "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT *
-    FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT
-    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
-    <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
-    ORDER BY "priority", "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5;
+    $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND
+    NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1)
+    + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id" LIMIT $6) AS rowq_row)
+    AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
+    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
+    $1 AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND
+    COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) +
+    0 > $5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority",
+    "retry_after", "id" LIMIT $6) AS rowq_rest LIMIT $6;
 
 -- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -1160,37 +1229,42 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- lease_ordered
 
--- claim: $1 subscription queue, $2 lease cutoff
-UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM "jobs" WHERE "queue"
-    = $1 AND "account" = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND
-    "processed_at" IS NULL AND "locked_until" <= $2 AND CASE WHEN "locked_until" IS NULL THEN true
-    WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
+-- claim: $1 crash mark, $2 subscription queue, $3 lease cutoff, $4 first lease
+UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM "jobs" WHERE "queue" =
+    $2 AND "account" = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND
+    "processed_at" IS NULL AND "locked_until" <= $3 AND "locked_until" > $4 AND CASE WHEN
+    "locked_until" IS NULL THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' ||
+    CAST("id" AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
     pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
     regclass) AS bigint))) ELSE false END FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, partition key, job priority, payload, priority, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
+-- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 first lease, $7 max bytes, $8 expiry -> id, attempt, token, due time, partition key, job priority, payload, priority, retry_after, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
-    rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
-    (SELECT CASE WHEN "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $2
-    AND "account" = rowq_group AND "priority" > rowq_first."priority" AND "retry_after" <= $1 AND
-    "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) END FROM
-    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $2 AND "account" =
-    rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
-    1) AS rowq_first) AND "queue" = $2 AND "account" = rowq_group AND "retry_after" <= $1 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
-    ALL($4), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $2 AND "account" =
-    rowq_group AND "processed_at" IS NULL AND "locked_until" IS NOT NULL) FOR NO KEY UPDATE SKIP
-    LOCKED) AS rowq_head), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
-    = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
-    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "retry_after" AS c3, "account" AS c4, "priority" + 0 AS c5, "payload" AS
-    c6, "priority" AS c7, "retry_after" AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
-    SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id, 0 +
+    COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size, CASE WHEN "locked_until" IS NOT
+    NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= $1
+    THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $2 AND "account" = rowq_group AND
+    "priority" > rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS NULL ORDER BY
+    "account", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "queue" = $2 AND "account" = rowq_group AND "processed_at" IS
+    NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "queue" =
+    $2 AND "account" = rowq_group AND "retry_after" <= $1 AND "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $2 AND "account"
+    = rowq_group AND "processed_at" IS NULL AND "locked_until" > $6) FOR NO KEY UPDATE SKIP LOCKED)
+    AS rowq_head) AS rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST($7 AS bigint)),
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $8 FROM
+    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
+    AS c2, "retry_after" AS c3, "account" AS c4, "priority" + 0 AS c5, "payload" AS c6, "priority"
+    AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after" AS o1, "id" AS
+    o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 held groups, $6 limit -> queue
+-- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 held groups, $7 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT "account" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group ORDER BY "account"
@@ -1202,15 +1276,16 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "account" =
     rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
     1) AS rowq_first) AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL
-    OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND COALESCE(CAST("account" AS
-    text) NOT IN (SELECT unnest(CAST($5 AS text[]))), true)) AND NOT EXISTS (SELECT 1 FROM "jobs"
-    WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" >
-    $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group
-    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM
-    rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true)
-    FROM rowq_free) IS NOT NULL;
+    OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL
+    AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    AND COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($6 AS text[]))), true)) AND NOT
+    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS
+    NULL AND "locked_until" > $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text)
+    || ' ' || CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $7)
+    SELECT rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups',
+    CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
--- claim: $1 subscription queue, $2 queue, $3 now, $4 lease cutoff, $5 excluded ids, $6 held groups, $7 limit -> queue
+-- claim: $1 subscription queue, $2 queue, $3 now, $4 lease cutoff, $5 excluded ids, $6 suspects above, $7 held groups, $8 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" > $2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group
@@ -1222,13 +1297,14 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "account" =
     rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
     1) AS rowq_first) AND "retry_after" <= $3 AND "processed_at" IS NULL AND ("locked_until" IS NULL
-    OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) AND COALESCE(CAST("account" AS
-    text) NOT IN (SELECT unnest(CAST($6 AS text[]))), true)) AND NOT EXISTS (SELECT 1 FROM "jobs"
-    WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" >
-    $4) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group
-    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $7) SELECT rowq_group FROM
-    rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true)
-    FROM rowq_free) IS NOT NULL;
+    OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) AND NOT ("locked_until" IS NOT NULL
+    AND COALESCE("attempt", 1) + 0 > $6 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    AND COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($7 AS text[]))), true)) AND NOT
+    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS
+    NULL AND "locked_until" > $4) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text)
+    || ' ' || CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $8)
+    SELECT rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups',
+    CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -1326,61 +1402,79 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, priority, retry_after
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 suspects above, $5 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until"
-    <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR
-    NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id",
-    "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM
-    rowq_priorities WHERE rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR
-    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
-    "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
+    <= $2) AND COALESCE("id" <> ALL($3), true) AND NOT ("locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER
+    BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
+    rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
+    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND
+    "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
+    ALL($3), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $4 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id"
+    LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 suspects above, $8 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
-    COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR NO KEY
-    UPDATE SKIP LOCKED;
+    COALESCE("id" <> ALL($6), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) +
+    0 > $7 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority",
+    "retry_after", "id" LIMIT $8 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, due time, headers, job priority, payload, priority, retry_after, lease expired
-WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 suspects above, $5 limit, $6 max bytes, $7 expiry -> id, attempt, token, due time, headers, job priority, payload, priority, retry_after, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS
-    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE
-    "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until"
-    <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR
-    NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
-    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE
-    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND
-    "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
-    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED)
-    AS rowq_rest LIMIT $4), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
-    = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
-    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS
-    c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after"
-    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0,
-    o1, o2;
+    rowq_id, 0 + CASE WHEN pg_column_size("headers") > 1024 THEN octet_length(CAST("headers" AS
+    text)) ELSE 0 END + COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size, CASE WHEN
+    "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE "priority" =
+    rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
+    COALESCE("id" <> ALL($3), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) +
+    0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority",
+    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL
+    SELECT * FROM (SELECT "id" AS rowq_id, 0 + CASE WHEN pg_column_size("headers") > 1024 THEN
+    octet_length(CAST("headers" AS text)) ELSE 0 END + COALESCE(octet_length(CAST("payload" AS
+    text)), 0) AS rowq_size, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM
+    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
+    AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
+    <> ALL($3), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $4 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id"
+    LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5) AS rowq_row) AS rowq_sized WHERE
+    rowq_total - rowq_size < CAST($6 AS bigint)), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
+    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
+    2 END, "locked_until" = $7 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0
+    AS c5, "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS
+    o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM
+    rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, attempt, token, due time, headers, job priority, payload, priority, retry_after, lease expired
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
-    END AS rowq_expired FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
-    "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
-    ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED),
-    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $8 FROM
-    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
-    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
-    AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0 AS c5, "payload" AS c6, "priority"
-    AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS o0, "retry_after" AS o1, "id" AS
-    o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM rowq_taken ORDER BY o0, o1, o2;
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 suspects above, $8 limit, $9 max bytes, $10 expiry -> id, attempt, token, due time, headers, job priority, payload, priority, retry_after, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT "id" AS rowq_id, 0 + CASE WHEN pg_column_size("headers") >
+    1024 THEN octet_length(CAST("headers" AS text)) ELSE 0 END +
+    COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size, CASE WHEN "locked_until" IS NOT
+    NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2,
+    $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
+    COALESCE("id" <> ALL($6), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) +
+    0 > $7 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority",
+    "retry_after", "id" LIMIT $8 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_sized WHERE
+    rowq_total - rowq_size < CAST($9 AS bigint)), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
+    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
+    2 END, "locked_until" = $10 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "priority" + 0
+    AS c5, "payload" AS c6, "priority" AS c7, "retry_after" AS c8, rowq_expired AS c9, "priority" AS
+    o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8, c9 FROM
+    rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1472,18 +1566,21 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <=
     $3) AND COALESCE("id" <> ALL($4), true));
 
--- probing the head of the queue: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, priority, retry_after
+-- probing the head of the queue: $1 now, $2 lease cutoff, $3 excluded ids, $4 suspects above, $5 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until"
-    <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS
-    rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM
-    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
-    AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
-    <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4;
+    <= $2) AND COALESCE("id" <> ALL($3), true) AND NOT ("locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER
+    BY "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
+    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority
+    FROM rowq_priorities WHERE rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS
+    NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) AND NOT ("locked_until" IS NOT
+    NULL AND COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND
+    2147483647)) ORDER BY "priority", "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5;
 
 -- finding unfinished jobs -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
@@ -1540,35 +1637,51 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- lease_rows
 
--- claim: $1 lease cutoff, $2 excluded ids, $3 limit -> id
+-- claim: $1 lease cutoff, $2 excluded ids, $3 suspects above, $4 limit -> id
 SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
-    ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED;
+    ALL($2), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $3 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "id" LIMIT $4 FOR NO KEY UPDATE
+    SKIP LOCKED;
 
--- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit -> id
+-- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 suspects above, $5 limit -> id
 SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
-    COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED;
+    COALESCE("id" <> ALL($3), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) +
+    0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "id" LIMIT $5 FOR NO
+    KEY UPDATE SKIP LOCKED;
 
--- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 expiry -> id, attempt, token, data, data, data, lease expired
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
-    END AS rowq_expired FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND
-    COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED),
+-- claim: $1 lease cutoff, $2 excluded ids, $3 suspects above, $4 limit, $5 max bytes, $6 expiry -> id, attempt, token, data, data, data, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT "id" AS rowq_id, 0 + CASE WHEN pg_column_size("id") > 1024
+    THEN octet_length(CAST("id" AS text)) ELSE 0 END + COALESCE(octet_length(CAST("account" AS
+    text)), 0) + CASE WHEN pg_column_size("cents") > 1024 THEN octet_length(CAST("cents" AS text))
+    ELSE 0 END AS rowq_size, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM
+    "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <> ALL($2),
+    true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $3 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "id" LIMIT $4 FOR NO KEY UPDATE
+    SKIP LOCKED) AS rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST($5 AS bigint)),
     rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $4 FROM
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $6 FROM
     (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
     WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
     AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_expired AS c6, "id" AS o0) SELECT c0,
     c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
--- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, data, data, data, lease expired
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN 1
-    END AS rowq_expired FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR
-    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR NO KEY
-    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
-    = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
-    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_expired AS c6, "id" AS
-    o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
+-- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 suspects above, $5 limit, $6 max bytes, $7 expiry -> id, attempt, token, data, data, data, lease expired
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT "id" AS rowq_id, 0 + CASE WHEN pg_column_size("id") > 1024
+    THEN octet_length(CAST("id" AS text)) ELSE 0 END + COALESCE(octet_length(CAST("account" AS
+    text)), 0) + CASE WHEN pg_column_size("cents") > 1024 THEN octet_length(CAST("cents" AS text))
+    ELSE 0 END AS rowq_size, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM
+    "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
+    COALESCE("id" <> ALL($3), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) +
+    0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "id" LIMIT $5 FOR NO
+    KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST($6 AS
+    bigint)), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647
+    THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $7 FROM
+    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
+    AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_expired AS c6, "id" AS o0) SELECT c0,
+    c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1659,9 +1772,10 @@ SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM u
     (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
     <> ALL($3), true));
 
--- probing the head of the queue: $1 lease cutoff, $2 excluded ids, $3 limit -> id
+-- probing the head of the queue: $1 lease cutoff, $2 excluded ids, $3 suspects above, $4 limit -> id
 SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
-    ALL($2), true) ORDER BY "id" LIMIT $3;
+    ALL($2), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $3 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "id" LIMIT $4;
 
 -- finding unfinished jobs: $1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
@@ -1692,23 +1806,29 @@ SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE ("The ""Id""") > ($1) AND 
     ("lease end" IS NULL OR "lease end" <= $3) AND COALESCE("The ""Id""" <> ALL($4), true) ORDER BY
     "The ""Id""" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
-WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
-    "select" = $1 AND ("lease end" IS NULL OR "lease end" <= $2) AND COALESCE("The ""Id""" <>
-    ALL($3), true) ORDER BY "The ""Id""" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED), rowq_taken AS
-    (UPDATE "main"."Two ""Words""" SET "lease end" = $5 FROM (SELECT * FROM rowq_due,
-    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "The ""Id""" BETWEEN
-    rowq_id AND rowq_id RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The
-    ""Id""" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
-
--- claim: $1 cursor id, $2 queue, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload
-WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
-    ("The ""Id""") > ($1) AND "select" = $2 AND ("lease end" IS NULL OR "lease end" <= $3) AND
-    COALESCE("The ""Id""" <> ALL($4), true) ORDER BY "The ""Id""" LIMIT $5 FOR NO KEY UPDATE SKIP
-    LOCKED), rowq_taken AS (UPDATE "main"."Two ""Words""" SET "lease end" = $6 FROM (SELECT * FROM
+-- claim: $1 queue, $2 lease cutoff, $3 excluded ids, $4 limit, $5 max bytes, $6 expiry -> id, token, payload
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT "The ""Id""" AS rowq_id, 0 + CASE WHEN
+    pg_column_size("payload") > 1024 THEN octet_length(CAST("payload" AS text)) ELSE 0 END AS
+    rowq_size FROM "main"."Two ""Words""" WHERE "select" = $1 AND ("lease end" IS NULL OR "lease
+    end" <= $2) AND COALESCE("The ""Id""" <> ALL($3), true) ORDER BY "The ""Id""" LIMIT $4 FOR NO
+    KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_sized WHERE rowq_total - rowq_size < CAST($5 AS
+    bigint)), rowq_taken AS (UPDATE "main"."Two ""Words""" SET "lease end" = $6 FROM (SELECT * FROM
     rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "The ""Id"""
     BETWEEN rowq_id AND rowq_id RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2,
     "The ""Id""" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+
+-- claim: $1 cursor id, $2 queue, $3 lease cutoff, $4 excluded ids, $5 limit, $6 max bytes, $7 expiry -> id, token, payload
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
+    PRECEDING) AS rowq_total FROM (SELECT "The ""Id""" AS rowq_id, 0 + CASE WHEN
+    pg_column_size("payload") > 1024 THEN octet_length(CAST("payload" AS text)) ELSE 0 END AS
+    rowq_size FROM "main"."Two ""Words""" WHERE ("The ""Id""") > ($1) AND "select" = $2 AND ("lease
+    end" IS NULL OR "lease end" <= $3) AND COALESCE("The ""Id""" <> ALL($4), true) ORDER BY "The
+    ""Id""" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_sized WHERE rowq_total -
+    rowq_size < CAST($6 AS bigint)), rowq_taken AS (UPDATE "main"."Two ""Words""" SET "lease end" =
+    $7 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
+    rowq_list WHERE "The ""Id""" BETWEEN rowq_id AND rowq_id RETURNING "The ""Id""" AS c0, "lease
+    end" AS c1, "payload" AS c2, "The ""Id""" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "main"."Two ""Words""" WHERE "The ""Id""" = $1 AND "lease end" IS NOT DISTINCT FROM $2;

@@ -60,25 +60,29 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- advisory_usual
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, key, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, key, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM "jobs" WHERE
     "queue" = ?1 AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?3)), true)) ORDER BY "retry_after", "id" LIMIT ?4;
+    json_each(?3)), true)) AND NOT (COALESCE("attempt", 1) + 0 > ?4 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) ORDER BY "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, retry_after
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 suspects above, ?6 limit, ?7 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
     "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND (?4 IS NULL OR COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5) UNION
-    ALL SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''),
-    "retry_after" FROM "jobs" WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?6 AND
-    (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
-    "retry_after", "id" LIMIT ?5) LIMIT ?5;
+    NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT (COALESCE("attempt", 1) + 0 > ?5 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "retry_after", "id" LIMIT ?6)
+    UNION ALL SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''),
+    "retry_after" FROM "jobs" WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?7 AND
+    (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT
+    (COALESCE("attempt", 1) + 0 > ?5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids, ?5 suspects above -> id, attempt, due time, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", 'accounts-' ||
     COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
     JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT (COALESCE("attempt", 1) +
+    0 > ?5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -192,32 +196,37 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_full
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS
-    NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
-    "priority", "retry_after", "id" LIMIT ?5;
+    NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT
+    (COALESCE("attempt", 1) + 0 > ?5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 suspects above, ?7 limit, ?8 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
     "queue" = ?4 AND "processed_at" IS NULL AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value
-    FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT
-    * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
+    FROM json_each(?5)), true)) AND NOT (COALESCE("attempt", 1) + 0 > ?6 AND (COALESCE("attempt", 1)
+    + 0 BETWEEN 3 AND 25)) ORDER BY "priority", "retry_after", "id" LIMIT ?7) UNION ALL SELECT *
+    FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND
-    "retry_after" <= ?7 AND "processed_at" IS NULL AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
+    "retry_after" <= ?8 AND "processed_at" IS NULL AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?5)), true)) AND NOT (COALESCE("attempt", 1) + 0 > ?6 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) ORDER BY "priority", "retry_after", "id" LIMIT
+    ?7) LIMIT ?7;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, job priority, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids, ?5 suspects above -> id, attempt, due time, headers, job priority, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
     AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?4)), true));
+    json_each(?4)), true)) AND NOT (COALESCE("attempt", 1) + 0 > ?5 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 25));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -319,31 +328,35 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- advisory_keyed
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?5;
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT (COALESCE("attempt", 1) +
+    0 > ?5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 suspects above, ?7 limit, ?8 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
     "queue" = ?4 AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true))
-    ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id",
-    'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM "jobs"
-    WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?7 AND (?5
-    IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?6) LIMIT ?6;
+    AND NOT (COALESCE("attempt", 1) + 0 > ?6 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND
+    2147483647)) ORDER BY "priority", "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM (SELECT
+    "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
+    "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?8
+    AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) AND NOT
+    (COALESCE("attempt", 1) + 0 > ?6 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, partition key, job priority, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids, ?5 suspects above -> id, attempt, due time, partition key, job priority, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "priority" + 0,
     "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id
     FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <=
-    ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
+    ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT
+    (COALESCE("attempt", 1) + 0 > ?5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -394,29 +407,34 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- advisory_one_queue
 
--- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?3)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?4;
+    (SELECT value FROM json_each(?3)), true)) AND NOT (COALESCE("attempt", 1) + 0 > ?4 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id"
+    LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 suspects above, ?6 limit, ?7 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND (?4
-    IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", 'accounts-' ||
-    COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM "jobs" WHERE "priority" IS
-    ?1 AND "retry_after" > ?2 AND "retry_after" <= ?6 AND (?4 IS NULL OR COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?4)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5)
-    LIMIT ?5;
+    IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT
+    (COALESCE("attempt", 1) + 0 > ?5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id",
+    'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM "jobs"
+    WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "retry_after" <= ?7 AND (?4 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT (COALESCE("attempt", 1) +
+    0 > ?5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, due time, headers, job priority, payload, key
+-- claim: ?1 ids, ?2 now, ?3 excluded ids, ?4 suspects above -> id, attempt, due time, headers, job priority, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2 AND (?3 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) AND NOT (COALESCE("attempt", 1) +
+    0 > ?4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -505,21 +523,24 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- advisory_rows
 
--- claim: ?1 excluded ids, ?2 limit -> id, key
+-- claim: ?1 excluded ids, ?2 suspects above, ?3 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
     text), '') FROM "jobs" WHERE (?1 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?1)), true)) ORDER BY "id" LIMIT ?2;
+    json_each(?1)), true)) AND NOT (COALESCE("attempt", 1) + 0 > ?2 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) ORDER BY "id" LIMIT ?3;
 
--- claim: ?1 cursor id, ?2 excluded ids, ?3 limit -> id, key
+-- claim: ?1 cursor id, ?2 excluded ids, ?3 suspects above, ?4 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
     text), '') FROM "jobs" WHERE "id" > ?1 AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value
-    FROM json_each(?2)), true)) ORDER BY "id" LIMIT ?3;
+    FROM json_each(?2)), true)) AND NOT (COALESCE("attempt", 1) + 0 > ?3 AND (COALESCE("attempt", 1)
+    + 0 BETWEEN 3 AND 2147483647)) ORDER BY "id" LIMIT ?4;
 
--- claim: ?1 ids, ?2 excluded ids -> id, attempt, data, data, data, key
+-- claim: ?1 ids, ?2 excluded ids, ?3 suspects above -> id, attempt, data, data, data, key
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", 'accounts-' ||
     COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS text), '') FROM (SELECT
     value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND (?2 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true));
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) AND NOT (COALESCE("attempt", 1) +
+    0 > ?3 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +

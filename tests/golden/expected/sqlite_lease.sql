@@ -75,22 +75,27 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, due time, payload, retry_after, lease expired
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, attempt, due time, payload, retry_after, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after", CASE WHEN
     "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND
     ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5;
+    value FROM json_each(?4)), true)) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1)
+    + 0 > ?5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "retry_after", "id"
+    LIMIT ?6;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, due time, payload, retry_after, lease expired
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 limit, ?8 now -> id, attempt, due time, payload, retry_after, lease expired
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after", CASE
     WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2
     AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "retry_after", "id"
-    LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after",
-    "payload", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
-    "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR
-    "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
-    true)) ORDER BY "retry_after", "id" LIMIT ?6) LIMIT ?6;
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) AND NOT ("locked_until" IS NOT
+    NULL AND COALESCE("attempt", 1) + 0 > ?6 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND
+    2147483647)) ORDER BY "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM (SELECT "id",
+    COALESCE("attempt", 1), "retry_after", "payload", "retry_after", CASE WHEN "locked_until" IS NOT
+    NULL THEN 1 END FROM "jobs" WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?8
+    AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?5)), true)) AND NOT ("locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 > ?6 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER
+    BY "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -231,21 +236,23 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_fifo
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, due time, headers, job priority, payload, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 first lease -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
-    "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN
-    "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" > rowq_first."priority" AND
-    "retry_after" <= ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1)
-    END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = ?2 AND
-    "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND
-    "queue" = ?2 AND "retry_after" <= ?1 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
-    true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?2 AND "processed_at" IS NULL AND
-    "locked_until" IS NOT NULL);
+    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
+    "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE
+    "queue" = ?2 AND "priority" > rowq_first."priority" AND "retry_after" <= ?1 AND "processed_at"
+    IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "queue" = ?2 AND "processed_at" IS NULL ORDER BY "priority",
+    "retry_after", "id" LIMIT 1) AS rowq_first) AND "queue" = ?2 AND "retry_after" <= ?1 AND
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT ("locked_until" IS NOT
+    NULL AND COALESCE("attempt", 1) + 0 > ?5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND
+    2147483647)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?2 AND "processed_at" IS NULL
+    AND "locked_until" > ?6);
 
--- claim: ?1 queue, ?2 lease cutoff
-UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS NULL AND
-    "locked_until" <= ?2;
+-- claim: ?1 crash mark, ?2 queue, ?3 lease cutoff, ?4 first lease
+UPDATE "jobs" SET "locked_until" = ?1 WHERE "queue" = ?2 AND "processed_at" IS NULL AND
+    "locked_until" <= ?3 AND "locked_until" > ?4;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -312,28 +319,30 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_fifo_all
 
--- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, due time, headers, queue, job priority, payload, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 first lease -> id, attempt, due time, headers, queue, job priority, payload, priority, retry_after, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "priority" + 0, "payload",
-    "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN
-    "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" > rowq_first."priority" AND
-    "retry_after" <= ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1)
-    END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = ?2 AND
-    "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND
-    "queue" = ?2 AND "retry_after" <= ?1 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
-    true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?2 AND "processed_at" IS NULL AND
-    "locked_until" IS NOT NULL);
+    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
+    "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE
+    "queue" = ?2 AND "priority" > rowq_first."priority" AND "retry_after" <= ?1 AND "processed_at"
+    IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "queue" = ?2 AND "processed_at" IS NULL ORDER BY "priority",
+    "retry_after", "id" LIMIT 1) AS rowq_first) AND "queue" = ?2 AND "retry_after" <= ?1 AND
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT ("locked_until" IS NOT
+    NULL AND COALESCE("attempt", 1) + 0 > ?5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND
+    2147483647)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?2 AND "processed_at" IS NULL
+    AND "locked_until" > ?6);
 
--- claim: ?1 queue, ?2 lease cutoff
-UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS NULL AND
-    "locked_until" <= ?2;
+-- claim: ?1 crash mark, ?2 queue, ?3 lease cutoff, ?4 first lease
+UPDATE "jobs" SET "locked_until" = ?1 WHERE "queue" = ?2 AND "processed_at" IS NULL AND
+    "locked_until" <= ?3 AND "locked_until" > ?4;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
     0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
     json_each(?2));
 
--- claim: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
+-- claim: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 held groups, ?7 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" IS NOT NULL ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM
     "jobs" WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM
@@ -345,11 +354,12 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
     AS rowq_first) AND "retry_after" <= ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
-    true)) AND COALESCE(CAST("queue" AS text) COLLATE BINARY NOT IN (SELECT value FROM
-    json_each(?5)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
-    "processed_at" IS NULL AND "locked_until" > ?3) LIMIT ?6;
+    true)) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > ?5 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) AND COALESCE(CAST("queue" AS text)
+    COLLATE BINARY NOT IN (SELECT value FROM json_each(?6)), true)) AND NOT EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3) LIMIT ?7;
 
--- claim: ?1 queue, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 held groups, ?7 limit -> queue
+-- claim: ?1 queue, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 held groups, ?8 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" > ?1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups
@@ -361,9 +371,10 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AS
     rowq_first) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
-    true)) AND COALESCE(CAST("queue" AS text) COLLATE BINARY NOT IN (SELECT value FROM
-    json_each(?6)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
-    "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?7;
+    true)) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > ?6 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) AND COALESCE(CAST("queue" AS text)
+    COLLATE BINARY NOT IN (SELECT value FROM json_each(?7)), true)) AND NOT EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?8;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -425,29 +436,30 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 skips suspects, ?7 limit -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 limit -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
     "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?5)), true)) AND NOT ("locked_until" IS NOT NULL AND ?6 = 1 AND
-    (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) ORDER BY "priority", "retry_after", "id" LIMIT
-    ?7;
+    value FROM json_each(?5)), true)) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1)
+    + 0 > ?6 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) ORDER BY "priority", "retry_after",
+    "id" LIMIT ?7;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 skips suspects, ?8 limit, ?9 now -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 suspects above, ?8 limit, ?9 now -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0,
     "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM
     "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) AND NOT ("locked_until" IS NOT
-    NULL AND ?7 = 1 AND (COALESCE("attempt", 1) + 0 BETWEEN 24 AND 25)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?8) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
-    "retry_after", "headers", "priority" + 0, "payload", "priority", "retry_after", CASE WHEN
-    "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2
-    AND "queue" = ?4 AND "retry_after" <= ?9 AND "processed_at" IS NULL AND ("locked_until" IS NULL
-    OR "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?6)), true)) AND NOT ("locked_until" IS NOT NULL AND ?7 = 1 AND (COALESCE("attempt",
-    1) + 0 BETWEEN 24 AND 25)) ORDER BY "priority", "retry_after", "id" LIMIT ?8) LIMIT ?8;
+    NULL AND COALESCE("attempt", 1) + 0 > ?7 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25))
+    ORDER BY "priority", "retry_after", "id" LIMIT ?8) UNION ALL SELECT * FROM (SELECT "id",
+    COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload", "priority",
+    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE "priority" IS
+    ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?9 AND "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?6)), true)) AND NOT ("locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 > ?7 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?8) LIMIT ?8;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
@@ -571,25 +583,30 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, due time, partition key, job priority, payload, priority, retry_after, lease expired
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 limit -> id, attempt, due time, partition key, job priority, payload, priority, retry_after, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "priority" + 0,
     "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND ("locked_until" IS
     NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
+    json_each(?5)), true)) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > ?6
+    AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after",
+    "id" LIMIT ?7;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, due time, partition key, job priority, payload, priority, retry_after, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 suspects above, ?8 limit, ?9 now -> id, attempt, due time, partition key, job priority, payload, priority, retry_after, lease expired
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text),
     "priority" + 0, "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
     1 END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4
     AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?6)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7)
-    UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS
-    text), "priority" + 0, "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT
-    NULL THEN 1 END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND
-    "retry_after" <= ?8 AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?7) LIMIT ?7;
+    (SELECT value FROM json_each(?6)), true)) AND NOT ("locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 > ?7 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER
+    BY "priority", "retry_after", "id" LIMIT ?8) UNION ALL SELECT * FROM (SELECT "id",
+    COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "priority" + 0, "payload",
+    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
+    "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?9 AND
+    ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?6)), true)) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1)
+    + 0 > ?7 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?8) LIMIT ?8;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
@@ -658,29 +675,31 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- lease_ordered
 
--- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids -> id, attempt, due time, partition key, job priority, payload, priority, retry_after
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 first lease -> id, attempt, due time, partition key, job priority, payload, priority, retry_after, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "priority" + 0, "payload",
-    "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN
-    "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "account" = ?3 AND "priority" >
-    rowq_first."priority" AND "retry_after" <= ?1 AND "processed_at" IS NULL ORDER BY "priority",
-    "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
-    "queue" = ?2 AND "account" = ?3 AND "processed_at" IS NULL ORDER BY "priority", "retry_after",
-    "id" LIMIT 1) AS rowq_first) AND "queue" = ?2 AND "account" = ?3 AND "retry_after" <= ?1 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) AND NOT EXISTS (SELECT 1 FROM
-    "jobs" WHERE "queue" = ?2 AND "account" = ?3 AND "processed_at" IS NULL AND "locked_until" IS
-    NOT NULL);
+    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
+    "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE
+    "queue" = ?2 AND "account" = ?3 AND "priority" > rowq_first."priority" AND "retry_after" <= ?1
+    AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT
+    "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = ?2 AND "account" = ?3 AND
+    "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND
+    "queue" = ?2 AND "account" = ?3 AND "retry_after" <= ?1 AND "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?5)), true)) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1)
+    + 0 > ?6 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) AND NOT EXISTS (SELECT 1
+    FROM "jobs" WHERE "queue" = ?2 AND "account" = ?3 AND "processed_at" IS NULL AND "locked_until"
+    > ?7);
 
--- claim: ?1 subscription queue, ?2 queue, ?3 lease cutoff
-UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS
-    NULL AND "locked_until" <= ?3;
+-- claim: ?1 crash mark, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 first lease
+UPDATE "jobs" SET "locked_until" = ?1 WHERE "queue" = ?2 AND "account" = ?3 AND "processed_at" IS
+    NULL AND "locked_until" <= ?4 AND "locked_until" > ?5;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
     0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
     json_each(?2));
 
--- claim: ?1 subscription queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
+-- claim: ?1 subscription queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 held groups, ?7 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" IS NOT NULL ORDER BY "account" LIMIT 1) UNION ALL SELECT
     (SELECT "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" >
@@ -693,11 +712,13 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AS
     rowq_first) AND "retry_after" <= ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
-    true)) AND COALESCE(CAST("account" AS text) COLLATE BINARY NOT IN (SELECT value FROM
-    json_each(?5)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" =
-    rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3) LIMIT ?6;
+    true)) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > ?5 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) AND COALESCE(CAST("account" AS text)
+    COLLATE BINARY NOT IN (SELECT value FROM json_each(?6)), true)) AND NOT EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL AND
+    "locked_until" > ?3) LIMIT ?7;
 
--- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 held groups, ?7 limit -> queue
+-- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 held groups, ?8 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" > ?2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" > rowq_group
@@ -709,10 +730,11 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS
     NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND
     "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) AND
-    COALESCE(CAST("account" AS text) COLLATE BINARY NOT IN (SELECT value FROM json_each(?6)), true))
-    AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND
-    "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?7;
+    ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) AND NOT
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > ?6 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) AND COALESCE(CAST("account" AS text) COLLATE BINARY NOT IN (SELECT
+    value FROM json_each(?7)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND
+    "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?8;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -759,24 +781,28 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
+-- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
     "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
     "priority" IS ?1 AND "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3)
-    AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
-    "priority", "retry_after", "id" LIMIT ?5;
+    AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > ?5 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 limit, ?8 now -> id, attempt, due time, headers, job priority, payload, priority, retry_after, lease expired
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0,
     "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM
     "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS NULL
     OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT *
-    FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "priority" + 0, "payload",
-    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN 1 END FROM "jobs" WHERE
-    "priority" IS ?1 AND "retry_after" > ?2 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR
-    "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
-    true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
+    json_each(?5)), true)) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > ?6
+    AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after",
+    "id" LIMIT ?7) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after",
+    "headers", "priority" + 0, "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT
+    NULL THEN 1 END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "retry_after" <=
+    ?8 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?5)), true)) AND NOT ("locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 > ?6 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER
+    BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
 -- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
@@ -887,16 +913,19 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- lease_rows
 
--- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data, lease expired
+-- claim: ?1 lease cutoff, ?2 excluded ids, ?3 suspects above, ?4 limit -> id, attempt, data, data, data, lease expired
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
     THEN 1 END FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND (?2 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) ORDER BY "id" LIMIT ?3;
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) AND NOT ("locked_until" IS NOT
+    NULL AND COALESCE("attempt", 1) + 0 > ?3 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND
+    2147483647)) ORDER BY "id" LIMIT ?4;
 
--- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data, lease expired
+-- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, attempt, data, data, data, lease expired
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
     THEN 1 END FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND
-    (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY "id"
-    LIMIT ?4;
+    (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) AND NOT
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > ?4 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) ORDER BY "id" LIMIT ?5;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +

@@ -143,8 +143,8 @@ TEST_F(JudgedRuns, a_job_is_not_blamed_for_crashes_that_another_explains) {
     add(3, {.job = 2, .outcome = Ending::crashed});
     EXPECT_FALSE(is_blamed(1));
     EXPECT_TRUE(is_blamed(2));
-    add(5, {.job = 1, .outcome = Ending::crashed});
-    add(3, {.job = 2, .outcome = Ending::crashed});
+    add(12, {.job = 1, .outcome = Ending::crashed});
+    add(10, {.job = 2, .outcome = Ending::crashed});
     EXPECT_TRUE(is_blamed(1) && is_blamed(2)) << "each has crashed without the other";
 }
 

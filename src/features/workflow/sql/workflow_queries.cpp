@@ -1,5 +1,6 @@
 #include "features/workflow/sql/workflow_queries.hpp"
 
+#include "core/storage/sql/claims/predicates.hpp"
 #include "features/workflow/sql/fragments.hpp"
 
 #include <fmt/format.h>
@@ -102,7 +103,7 @@ Statement select_running_attempts(const WorkflowSql& w, std::span<const Id> jobs
     const auto& t = w.table();
     const bool leases = t.uses(ClaimStrategy::lease);
     const auto attempt = leases && t.has(Role::attempt) ? t.attempt_number() + " - 1" : "0";
-    const Sql is_held = leases ? "(" + t.column(Role::locked_until) + " IS NOT NULL) IS TRUE" : "";
+    const Sql is_held = leases ? "(" + has_lease(t) + ") IS TRUE" : Sql();
     return t.statement(
         "SELECT " + t.id + ", " + attempt + " FROM " + t.name +
         where({id_among(t, jobs), is_held}));

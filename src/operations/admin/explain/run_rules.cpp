@@ -231,7 +231,7 @@ std::optional<Finding> RunRules::judge_crashes(const Runs& runs) const {
 // is blamed only for crashes that other jobs do not explain.
 static bool causes_crashes(const RunRefs& own, const Runs& all_crashes) {
     if (own.size() < repeated_crashes) return false;
-    if (own.size() >= crashes_to_run_alone + 2) return true;
+    if (own.size() > 2 * crashes_to_run_alone + 1) return true; // more than two culprits can cause
     // No heartbeat has seen it run, and two culprits can hit a short job four times.
     if (own.size() > 2 * suspect_crashes && own[0]->worker.empty() && own[1]->worker.empty())
         return true;

@@ -5,6 +5,28 @@
 
 namespace rowq::detail::history { namespace {
 
+TEST(RunRecords, tell_crashes_from_failures) {
+    using enum RunOutcome;
+    const auto crashes = [](int attempt, bool lease_expired,
+                            const std::vector<std::pair<RunOutcome, int>>& newest_first) {
+        Content job;
+        job.attempt = attempt;
+        job.lease_expired = lease_expired;
+        std::vector<sql::StoredRun> records;
+        for (const auto& [outcome, number] : newest_first)
+            records.push_back({{.attempt = number, .outcome = outcome}});
+        return count_crashes(job, records, false);
+    };
+    EXPECT_EQ(crashes(4, true, {{failed, 2}, {failed, 1}}), 1);
+    EXPECT_EQ(crashes(5, true, {{crashed, 3}, {failed, 2}, {crashed, 1}}), 3);
+    EXPECT_EQ(crashes(9, true, {{snoozed, 8}}), 1) << "older records may have been left out";
+    EXPECT_EQ(crashes(5, false, {{crashed, 2}, {crashed, 1}}), 4)
+        << "one crash can use several attempts";
+    EXPECT_EQ(crashes(4, false, {{failed, 3}, {crashed, 2}, {crashed, 1}}), 0);
+    EXPECT_EQ(crashes(12, false, {{snoozed, 12}}), 0);
+    EXPECT_EQ(crashes(12, false, {}), std::nullopt);
+}
+
 TEST(RunRecords, show_a_crash_only_if_the_attempt_is_not_accounted_for) {
     using enum RunOutcome;
     enum class Sign { none, expired_lease, never_failed };

@@ -261,7 +261,7 @@ void LeaseSet::report_expiries() {
     if (lease_table_.next_expiry() && now < locked_out_until_)
         return schedule(expiring_, locked_out_until_);
     const auto ended = lease_table_.ended(now);
-    const bool in_outage = unanswered_since_ < now - queue_.lease / 8;
+    const bool in_outage = unanswered_since_ < (was_locked_ ? now : now - queue_.lease / 8);
     schedule_tasks();
     lock.unlock();
     if (ended.empty()) return;
@@ -289,7 +289,10 @@ void LeaseSet::renew() {
         locked_out_until_ = now + max_lock_wait();
     }
     const Report report = renew_round(lock, lease_table_.begin_round(now));
-    if (report.answered) unanswered_since_ = Timestamp::max();
+    if (report.answered) {
+        unanswered_since_ = Timestamp::max();
+        was_locked_ = report.met_lock;
+    }
     const auto next_round = queue_.clock.now() + renewal_pause(queue_);
     locked_out_until_ = report.met_lock ? next_round + max_lock_wait() : Timestamp::min();
     lease_table_.end_round(next_round);
@@ -439,6 +442,7 @@ std::map<Id, Timestamp> LeaseSet::send_custom(const Round& round, Timestamp expi
     } catch (const Error& error) {
         if (error.cause() != ErrorCause::lock_not_available) throw;
     }
+    throw_if_table_is_locked(round);
     std::map<Id, Timestamp> tokens;
     for (const auto& renewal : round) {
         try {
@@ -454,6 +458,17 @@ std::map<Id, Timestamp> LeaseSet::send_custom(const Round& round, Timestamp expi
         }
     }
     return tokens;
+}
+
+// The generated statements wait for no row, and change none here.
+void LeaseSet::throw_if_table_is_locked(const Round& round) const {
+    queue_.transact(limits(), [&](db::Transaction& transaction) {
+        std::map<Id, Timestamp> tokens;
+        if (!std::holds_alternative<LockThenRenew>(renewal_plan(queue_)))
+            return renew_returning({}, transaction, queue_.clock.now(), tokens);
+        static_cast<void>(lock_renewable(round, transaction, inputs_of(round)));
+        return transaction.finish({});
+    });
 }
 
 // Runs the custom renewal for each lease and reads the row's token back. A new token counts as ours

@@ -122,6 +122,7 @@ private:
     [[nodiscard]] std::map<Id, Timestamp> send_custom(const Round& round, Timestamp expiry) const;
     [[nodiscard]] std::map<Id, Timestamp> renew_with_custom_sql(
         const Round& round, Timestamp expiry) const;
+    void throw_if_table_is_locked(const Round& round) const;
     [[nodiscard]] Inputs inputs_of(const Round& round) const;
     [[nodiscard]] db::RunOptions limits() const;
     [[nodiscard]] std::chrono::milliseconds max_lock_wait() const;
@@ -146,6 +147,7 @@ private:
     // When the first round began that the database has not answered. Only an expiry after that
     // is blamed on an outage: a handler can cause the others, so they use an attempt.
     Timestamp unanswered_since_ = Timestamp::max();
+    bool was_locked_ = false; // the table, in the last round that was answered
     // A lock on the table blocks claims as it does renewals, so no expiry is reported before this time. By then
     // a round has shown whether the table is locked, or is still locked.
     Timestamp locked_out_until_ = Timestamp::min();

@@ -634,8 +634,9 @@ std::exception_ptr Settler::resolve_unchanged(const Item& item, db::Results foun
 }
 
 // Retries or reports a failed settlement. A lock or an outage is waited out however long it lasts, because the
-// fencing token protects a job that another worker has taken meanwhile. A settlement is given up only if it outlasts
-// its lease although the database answers, because it would hold up all others for ever.
+// fencing token protects a job that another worker has taken meanwhile. But a settlement that fails by itself would
+// hold up all others for ever. So it is given up if it times out just after the database has extended its lease.
+// SQLite has no outages, and there it is given up when its lease ends.
 void Settler::retry_or_fail(Item& item, const Error& error, Pass& pass) {
     const auto& queue = item.source->queue_;
     const auto end = *std::max_element(item.tokens.begin(), item.tokens.end());
@@ -646,9 +647,11 @@ void Settler::retry_or_fail(Item& item, const Error& error, Pass& pass) {
     const bool token_may_be_reused = item.outcome_unknown && kind != Outcome::Type::ack &&
                                      kind != Outcome::Type::drop &&
                                      queue.table.time(Role::locked_until).step >= 1s;
-    const bool database_answers =
-        std::exchange(item.was_extended, false) || queue.dialect.capabilities().single_writer;
-    const bool is_late = database_answers && queue.clock.now() >= end;
+    const bool has_timed_out =
+        error.cause() == ErrorCause::timeout && error.code() != ErrorCode::connect;
+    const bool is_late = queue.dialect.capabilities().single_writer
+                             ? queue.clock.now() >= end
+                             : std::exchange(item.was_extended, false) && has_timed_out;
     if ((!locked && (!is_unreachable(error) || is_late)) || token_may_be_reused ||
         item.source->abandoned_) {
         auto details = error.details();

@@ -183,7 +183,8 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
 // would finish until it is dead. So each process leaves it in its place for its backoff. The wait is kept in memory,
 // so it does not apply to programs that may end as soon as they find no job.
 bool OutcomePolicy::backs_off_after_crash(const Job& job) {
-    if (job.crashes() <= suspect_crashes || options_.inbox || config_.only_job) return false;
+    if (job.crashes() <= suspect_crashes || job.are_crashes_presumed()) return false;
+    if (options_.inbox || config_.only_job) return false;
     Backoff backoff = policies_.of(job.content).backoff;
     backoff.max = std::min(backoff.max, tuning::max_crash_backoff);
     return delivery_history_.delay_once(

@@ -144,7 +144,7 @@ Claimed Claimer::make_jobs(admission::Admitted& claimed) {
         auto job = make_job(std::move(held));
         if (is_new) job->renew_attempts(0);
         if (hides_crashes && job->attempt() > unmarked_crashes)
-            job->set_crashes(job->attempt() - 1);
+            job->set_crashes(job->attempt() - 1, true);
         if (config_.attach) job->attach(config_.attach(job->content, false));
         result.jobs.push_back(std::move(job));
     }

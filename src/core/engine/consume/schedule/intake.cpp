@@ -40,9 +40,12 @@ std::size_t Intake::capacity(std::size_t prefetch) const noexcept {
 // worker while its job is settled. Otherwise a less urgent queue would take the workers meanwhile.
 Demand Intake::demand(std::size_t prefetch, Time now) const noexcept {
     const bool claim_hangs = claims_ > 0 && now >= last_claim_ + tuning::max_reservation;
+    // Jobs that wait for the end of one that its handler has kept leave the workers to other members.
+    const bool waits_for_kept_job = !config.has_receiver && !jobs.batches() &&
+                                    jobs.count(DeliveryPhase::deferred) > 0 && free_slots() == 0;
     Demand demand{
         .running = running(),
-        .ready = jobs.ready_tasks(),
+        .ready = waits_for_kept_job ? 0 : jobs.ready_tasks(),
         .claiming = claim_hangs ? 0 : claiming_,
         .ready_since = jobs.ready_since(),
         .has_prefetched = has_prefetched_};

@@ -50,7 +50,12 @@ public:
     }
     // How many of its attempts may have ended in a crash. 0 unless the latest one may have.
     [[nodiscard]] int crashes() const noexcept { return crashes_; }
-    void set_crashes(int crashes) noexcept { crashes_ = crashes; } // before the job is shared
+    [[nodiscard]] bool are_crashes_presumed() const noexcept { return are_crashes_presumed_; }
+    // Call before the job is shared. `is_presumed`: nothing shows a crash, but nothing would.
+    void set_crashes(int crashes, bool is_presumed = false) noexcept {
+        crashes_ = crashes;
+        are_crashes_presumed_ = is_presumed;
+    }
     // See Suspects. A job beyond its limit is none: it dies without running, unless a step has renewed
     // its attempts.
     [[nodiscard]] bool is_suspect() const noexcept {
@@ -70,6 +75,7 @@ private:
     const Content& row_;
     int spare_attempts_; // after this one
     int crashes_;
+    bool are_crashes_presumed_ = false;
     bool follows_;
     DeliveryPhase state_ = DeliveryPhase::blocked;
     std::uint64_t sequence_ = 0; // position in claim order

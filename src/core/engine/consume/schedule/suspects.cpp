@@ -22,9 +22,12 @@ runtime::Time end_of_head_start(const ScheduledJob& suspect, runtime::Time start
 int Suspects::begin_claim() noexcept {
     if (slot_ == nullptr) return no_attempt;
     ++slot_->exposed;
-    if (!slot_->is_taken) return no_attempt;
-    --slot_->exposed;
-    return first_attempt_ - 1;
+    if (slot_->is_taken) {
+        --slot_->exposed;
+        return std::min(first_attempt_, lowest_seen_) - 1;
+    }
+    if (!are_left_) lowest_seen_ = no_attempt;
+    return no_attempt;
 }
 
 void Suspects::end_claim(int suspects_above) noexcept {
@@ -33,7 +36,7 @@ void Suspects::end_claim(int suspects_above) noexcept {
 
 bool Suspects::admit(const ScheduledJob& job, Time now) noexcept {
     if (!job.is_suspect()) return true;
-    first_attempt_ = std::min(first_attempt_, job.attempt());
+    lowest_seen_ = std::min(lowest_seen_, job.attempt());
     if (slot_->is_taken.exchange(true)) return false;
     holder_ = &job;
     admitted_at_ = now;

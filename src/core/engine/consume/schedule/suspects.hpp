@@ -61,7 +61,8 @@ private:
     void leave_slot() noexcept;
 
     SuspectSlot* const slot_;
-    int first_attempt_;
+    const int first_attempt_;
+    int lowest_seen_ = no_attempt;         // the attempt of a suspect, since none was left
     const ScheduledJob* holder_ = nullptr; // of the slot, if that is a job of this subscription
     Time admitted_at_{}, leaves_at_ = Time::max();
     bool are_left_ = false;

@@ -151,9 +151,9 @@ TEST(FleetSimulation, runs_short_jobs_at_once_beside_a_long_one) {
         {.processes = 1,
          .workers = 2,
          .notifications = false,
-         .jobs_per_second = 12,
+         .jobs_per_second = 6,
          .job_time = 5ms,
-         .long_job_every = 60,
+         .long_job_every = 24,
          .burst = 12,
          .measured = 300s});
     EXPECT_LE(figures.median_wait, 250);
@@ -168,13 +168,13 @@ TEST(FleetSimulation, holds_few_jobs_for_handlers_that_keep_their_deliveries) {
 TEST(FleetSimulation, loses_no_wake_up_to_a_slow_claim_under_locks) {
     EXPECT_NO_THROW(static_cast<void>(simulate_fleet(
         {.processes = 1,
-         .workers = 16,
+         .workers = 5,
          .leases = false,
-         .jobs_per_second = 4,
-         .job_time = 2s,
-         .burst = 3,
-         .slow_claims = 100ms,
-         .measured = 1'000s})));
+         .jobs_per_second = 2,
+         .job_time = 1'200ms,
+         .burst = 2,
+         .slow_claims = 150ms,
+         .measured = 5'000s})));
 }
 
 TEST(FleetSimulation, parts_healthy_jobs_from_two_that_crash_their_processes) {

@@ -890,6 +890,12 @@ TEST_P(DrillOfSuspects, a_suspect_hangs_and_keeps_the_others_waiting) {
     expect_reason(2, "suspect_running");
 }
 
+TEST_P(DrillOfSuspects, a_job_waits_after_its_third_crash) {
+    sql("UPDATE jobs SET attempt = 6, locked_until = retry_after WHERE id = 1");
+    work_with([](const std::string&) {});
+    expect_reason(1, "backing_off");
+}
+
 TEST_P(Drill, waiting_for_a_full_batch_is_no_stall) {
     work_with([](std::span<const std::string>) {}).batch(100).batch_wait(1h);
     expect_reason(1, "batch_wait");

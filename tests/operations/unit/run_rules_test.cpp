@@ -143,9 +143,18 @@ TEST_F(JudgedRuns, a_job_is_not_blamed_for_crashes_that_another_explains) {
     add(3, {.job = 2, .outcome = Ending::crashed});
     EXPECT_FALSE(is_blamed(1));
     EXPECT_TRUE(is_blamed(2));
-    add(12, {.job = 1, .outcome = Ending::crashed});
-    add(10, {.job = 2, .outcome = Ending::crashed});
+    add(6, {.job = 1, .outcome = Ending::crashed});
+    add(4, {.job = 2, .outcome = Ending::crashed});
     EXPECT_TRUE(is_blamed(1) && is_blamed(2)) << "each has crashed without the other";
+}
+
+TEST_F(JudgedRuns, a_job_that_crashes_before_a_heartbeat_stays_blamed) {
+    add(5, {.job = 1, .outcome = Ending::crashed});
+    for (auto& run : runs) run.worker.clear();
+    add(1, {.job = 1, .outcome = Ending::crashed});
+    const Runs own = runs;
+    add(6, {.job = 2, .outcome = Ending::crashed});
+    EXPECT_TRUE(rules.judge_job(own, runs));
 }
 
 TEST_F(JudgedRuns, a_job_may_poll_for_some_minutes) {

@@ -50,6 +50,7 @@ Reasons present_reasons(Situation at) {
     add_row_security(at, reasons);
     if (reasons.empty()) add_batch_wait(at, reasons);
     if (reasons.empty()) add_running_suspects(at, reasons);
+    if (reasons.empty() && !facts.fifo_head) add_crash_backoff(at, reasons);
     if (reasons.empty() && !facts.fifo_head) add_unknown_cause(at, reasons);
     if (head_is_due) add_fifo_head(at, reasons);
     add_jobs_ahead(at, reasons);

@@ -231,10 +231,10 @@ std::optional<Finding> RunRules::judge_crashes(const Runs& runs) const {
 // is blamed only for crashes that other jobs do not explain.
 static bool causes_crashes(const RunRefs& own, const Runs& all_crashes) {
     if (own.size() < repeated_crashes) return false;
-    if (own.size() > 2 * crashes_to_run_alone + 1) return true; // more than two culprits can cause
-    // No heartbeat has seen it run, and two culprits can hit a short job four times.
-    if (own.size() > 2 * suspect_crashes && own[0]->worker.empty() && own[1]->worker.empty())
-        return true;
+    if (own.size() >= crashes_to_run_alone + repeated_crashes) return true;
+    // Two culprits can hit a short job four times. It is short if no heartbeat has seen it run.
+    const auto is_unseen = [](const RunRecord* run) { return run->worker.empty(); };
+    if (std::count_if(own.begin(), own.end() - repeated_crashes, is_unseen) >= 2) return true;
     std::map<Id, std::size_t> others;
     for (const auto& crash : all_crashes) {
         // The same crash is recorded for each job when that is claimed again, so the other may be one behind.

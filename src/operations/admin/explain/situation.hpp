@@ -91,6 +91,7 @@ void add_worker_filter(const Situation& at, Reasons& reasons);
 void add_row_security(const Situation& at, Reasons& reasons);
 void add_batch_wait(const Situation& at, Reasons& reasons);
 void add_running_suspects(const Situation& at, Reasons& reasons);
+void add_crash_backoff(const Situation& at, Reasons& reasons);
 void add_unknown_cause(const Situation& at, Reasons& reasons);
 void add_ready(const Situation& at, Reasons& reasons);
 

@@ -1,5 +1,6 @@
 // Workers that are missing, busy or failing, according to their heartbeats.
 #include "core/foundation/base/value_conversions.hpp"
+#include "core/model/table/attempt_limits.hpp"
 #include "core/storage/sql/text.hpp"
 #include "operations/admin/explain/situation.hpp"
 
@@ -283,7 +284,6 @@ void add_batch_wait(const Situation& at, Reasons& reasons) {
          {{"until", format_timestamp(until) + "Z"}}});
 }
 
-// The jobs ahead explain nothing if no worker takes them either.
 // Only the workers know the job's max_attempts, so this cannot tell whether the job is a suspect.
 void add_running_suspects(const Situation& at, Reasons& reasons) {
     const auto* problem = problem_of_all(at, "suspect_running");
@@ -296,6 +296,23 @@ void add_running_suspects(const Situation& at, Reasons& reasons) {
          {{"worker", problem->worker}}});
 }
 
+// That wait is in a process's memory. It begins when the process first sees the job, which is soon after a crash.
+void add_crash_backoff(const Situation& at, Reasons& reasons) {
+    const auto& runs = at.facts.runs;
+    const bool has_crashed = !runs.empty() && runs.front().outcome == RunOutcome::crashed;
+    if (!has_crashed && !at.facts.columns.leased_until) return;
+    if (at.subscribers.empty() || at.job().attempt.value_or(1) <= suspect_crashes + 1) return;
+    Timestamp since = has_crashed ? runs.front().ended_at : Timestamp();
+    for (const auto& one : at.subscribers) since = std::max(since, one.process->started_at);
+    if (since < at.facts.now - std::chrono::minutes(1)) return;
+    reasons.push_back(
+        {"backing_off",
+         "The job has come back from a crash. From its third on, it waits a few seconds, so that "
+         "other jobs get through.",
+         "Wait, or cancel the job."});
+}
+
+// The jobs ahead explain nothing if no worker takes them either.
 void add_unknown_cause(const Situation& at, Reasons& reasons) {
     const Timestamp a_while_ago = at.facts.now - std::chrono::minutes(1);
     const auto is_working = [&](const Subscriber& one) {

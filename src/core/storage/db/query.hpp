@@ -37,7 +37,7 @@ private:
     std::size_t hash_ = 0;
 };
 
-using Parameters = SmallVector<Value, 9>; // the advisory claim query needs no allocation
+using Parameters = SmallVector<Value, 10>; // the advisory claim query needs no allocation
 
 // One execution of a Query, with parameters in placeholder order. A text parameter is valid for a
 // column of any type: the server parses it (JSON, UUID, array literals, timestamps), or the driver

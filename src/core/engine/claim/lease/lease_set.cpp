@@ -440,7 +440,8 @@ std::map<Id, Timestamp> LeaseSet::send_custom(const Round& round, Timestamp expi
     try {
         return renew_with_custom_sql(round, expiry);
     } catch (const Error& error) {
-        if (error.cause() != ErrorCause::lock_not_available) throw;
+        const bool locks_rows = !queue_.dialect.capabilities().single_writer;
+        if (error.cause() != ErrorCause::lock_not_available || !locks_rows) throw;
     }
     throw_if_table_is_locked(round);
     std::map<Id, Timestamp> tokens;

@@ -105,6 +105,28 @@ TEST_F(SqliteOpen, missing_file_fails_in_rw_and_ro_mode) {
     EXPECT_FALSE(fs::exists(path));
 }
 
+TEST_F(SqliteOpen, a_new_database_and_its_files_are_closed_to_others) {
+    const auto mode_of = [](const std::string& file) {
+        return static_cast<unsigned>(fs::status(file).permissions());
+    };
+    const mode_t old_mask = ::umask(0002);
+    const DatabasePtr database = open_file(path);
+    write(*database, "CREATE TABLE t (a)");
+    EXPECT_TRUE(database->file_locks()->try_lock(1));
+    for (const char* suffix : {"", "-wal", "-shm", "-rowq/1"})
+        EXPECT_EQ(mode_of(path + suffix), 0660U) << suffix;
+    EXPECT_EQ(mode_of(path + "-rowq"), 0770U);
+
+    ::umask(0022);
+    fs::create_symlink(folder / "target.db", folder / "link.db");
+    static_cast<void>(open_file(folder / "link.db")->server());
+    EXPECT_EQ(mode_of(folder / "target.db"), 0640U);
+    std::ofstream(folder / "existing.db").close();
+    static_cast<void>(open_file(folder / "existing.db")->server());
+    EXPECT_EQ(mode_of(folder / "existing.db"), 0644U);
+    ::umask(old_mask);
+}
+
 TEST_F(SqliteOpen, unreadable_file_fails) {
     static_cast<void>(open_file(path)->server());
     fs::permissions(folder.path(), fs::perms::all);

@@ -8,9 +8,11 @@
 #include "core/storage/db/sqlite/description_locks.hpp"
 #include "core/storage/db/sqlite/error.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <pthread.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -143,6 +145,14 @@ int open_flags(SqliteMode mode, bool writer) noexcept {
     return SQLITE_OPEN_READWRITE | (creates ? SQLITE_OPEN_CREATE : 0);
 }
 
+// SQLite would let every user read a new file. It gives its other files the database's mode, and reports any
+// failure. Closing a file drops the process's POSIX locks on it, so an existing one is not opened.
+void create_closed_to_others(const char* path) noexcept {
+    if (struct stat status{}; ::stat(path, &status) == 0) return;
+    const int file = ::open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0660);
+    if (file >= 0) ::close(file);
+}
+
 bool is_id(sqlite3_value* value) {
     const int type = sqlite3_value_type(value);
     if (type != SQLITE_TEXT) return type == SQLITE_INTEGER;
@@ -213,6 +223,7 @@ void SqliteHandle::open(const SqliteUrl& url) {
     static_cast<void>(try_to_isolate_locks());
     const char* const path = in_memory_ ? ":memory:" : url.path.c_str();
     const int flags = open_flags(url.mode, is_writer()) | SQLITE_OPEN_NOMUTEX;
+    if (!in_memory_ && (flags & SQLITE_OPEN_CREATE) != 0) create_closed_to_others(path);
     sqlite3* raw = nullptr;
     if (auto timeline = runtime::Timeline::of(url.path); timeline.is_simulated())
         vfs_.emplace(std::move(timeline));

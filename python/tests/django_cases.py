@@ -7,13 +7,14 @@ from decimal import Decimal
 
 from django.contrib.auth.models import User
 from django.core import checks
+from django.core.exceptions import ImproperlyConfigured
 from django.core.management import call_command
 from django.db import connection, transaction
 from django.test import SimpleTestCase, TestCase, TransactionTestCase, override_settings
 from shop.tasks import remove_users, sign_up, task, welcome
 
 import rowq
-from rowq.django import get_app, options
+from rowq.django import get_app, job_id, options, result_id
 from rowq.django._compat import SUCCESSFUL, TaskResultDoesNotExist, base, signals
 from rowq.testing import TestQueue
 
@@ -44,7 +45,7 @@ def check_out():
 
     job = rowq.current_job()
     amount = job.step("charge", charge)
-    child = job.step("check", lambda: repeat.enqueue(False).id)
+    child = job.step("check", lambda: job_id(repeat.enqueue(False).id))
     [waited], first = job.wait_for_jobs([child]), job.wait_for_any("first", jobs=[child])
     return repr([amount, waited.get(), first.value])
 
@@ -154,7 +155,28 @@ class WithoutATestQueue(TestCase):
         result = repeat.using(priority=3).enqueue("x", times=2)
         assert repeat.get_result(result.id) == result
         for missing in ("", "x", "9" * 30, "999999"):
-            self.assertRaises(TaskResultDoesNotExist, repeat.get_result, missing)
+            self.assertRaises(TaskResultDoesNotExist, repeat.get_result, result_id(missing))
+
+    def test_an_id_cannot_be_guessed(self):
+        own, other = repeat.enqueue("mine").id, repeat.enqueue("secret").id
+        number = other.partition(":")[0]
+        forged = f"{number}:{own.partition(':')[2]}"
+        for guess in (number, int(number), forged, "", "\ud800:x", None):
+            self.assertRaises(TaskResultDoesNotExist, repeat.get_result, guess)
+        assert (job_id(other), result_id(number)) == (int(number), other)
+        assert result_id(number, "second") != other
+        assert len(result_id(2**63 - 1)) < 64  # Django's limit
+
+    def test_an_id_outlives_the_rotation_of_its_key(self):
+        with override_settings(SECRET_KEY="old"):
+            id = repeat.enqueue("x").id
+        self.assertRaises(TaskResultDoesNotExist, repeat.get_result, id)
+        with override_settings(SECRET_KEY_FALLBACKS=["old"]):
+            assert repeat.get_result(id).args == ["x"]
+
+    def test_nothing_is_enqueued_without_a_secret_key(self):
+        with override_settings(SECRET_KEY=""), self.assertNumQueries(0):
+            self.assertRaises(ImproperlyConfigured, repeat.enqueue, "x")
 
     def test_the_option_url_follows_to_the_test_database(self):
         real = {"URL": f"{connection.vendor}://user@host/real?a=b"}
@@ -221,7 +243,7 @@ class Behaviour(WithQueue, SimpleTestCase):
         old = {"enqueued_at": "2026-01-01T00:00:00+00:00", "priority": 0, "run_after": None}
         job = get_app().external(repeat.module_path).using(keep_result=True)
         id = job.push(args=["a"], kwargs={"times": 2}, **old).id
-        assert self.finished(repeat.get_result(str(id))).return_value == "aa"
+        assert self.finished(repeat.get_result(result_id(id))).return_value == "aa"
 
     def test_a_task_of_another_class_of_backend_is_found(self):
         job = get_app().external(foreign.module_path).using(keep_result=True).push()

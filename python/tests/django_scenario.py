@@ -15,7 +15,7 @@ from shop.tasks import sign_up, task, welcome
 
 import rowq
 from conftest import SOON, command, drain, eventually
-from rowq.django import get_app, options, schedule
+from rowq.django import get_app, job_id, options, schedule
 from rowq.django._compat import TaskResultDoesNotExist
 
 SESSION_SQL = {
@@ -94,7 +94,7 @@ def beside_a_worker_with_one_thread():
     running = endless.enqueue()
     eventually(lambda: running.refresh() or running.status == "RUNNING")
     assert running.started_at
-    get_app().job(running.id).cancel()
+    get_app().job(job_id(running.id)).cancel()
     assert finished(running).status == "FAILED"
 
     if connection.vendor in SESSION_SQL:

@@ -129,6 +129,7 @@ def test_worker_processes_have_what_manage_py_sets_up(start, script, how):
     Path("project/shop").mkdir(parents=True)
     Path("project", script).write_text(MANAGE)
     Path("project/settings.py").write_text(
+        "SECRET_KEY = 'for tests'\n"
         "INSTALLED_APPS = ['rowq.django', 'shop']\n"
         "DATABASES = {'default': {'ENGINE': 'django.db.backends.sqlite3', 'NAME': 'shop.db'}}\n"
         "TASKS = {'default': {'BACKEND': 'rowq.django.Backend'}}\n"

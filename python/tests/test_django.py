@@ -150,7 +150,7 @@ def test_tests_without_migrations_have_the_tables(server):
 def test_a_failure_prints_its_traceback_once(debug):
     configure(f"DEBUG = {debug}; ADMINS = ['admin@example.org']")
     configure("EMAIL_BACKEND = 'django.core.mail.backends.filebased.EmailBackend'")
-    configure("EMAIL_FILE_PATH = 'mail'; SECRET_KEY = 'unused'")
+    configure("EMAIL_FILE_PATH = 'mail'")
     if django.VERSION < (6,):
         configure("ADMINS = [('admin', ADMINS[0])]")
     play("enqueue_a_failure")

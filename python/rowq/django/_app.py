@@ -11,6 +11,7 @@ from django.db import connections
 import rowq
 
 from ._compat import task_backends
+from ._ids import signer_of
 from ._options import Options, check_options
 from ._registry import is_rowq, own_options, registry_of
 
@@ -68,6 +69,7 @@ def load_app(alias: str) -> rowq.App:
     registry = registry_of(alias)
     if not is_rowq(task_backends[alias]):
         raise rowq.ConfigError(f'the backend "{alias}" is not rowq.django.Backend: pass --backend')
+    signer_of(alias)  # without a key, every task would fail
     registry.import_tasks()
     connections.close_all()
     _remove_default_console()

@@ -7,6 +7,7 @@ import rowq
 
 from ._checks import problems_of
 from ._compat import BaseTaskBackend, Status, TaskResultDoesNotExist, signals
+from ._ids import job_id, signer_of
 from ._options import key_options
 from ._records import call_record, now, read_committed, read_uncommitted, task_result
 from ._registry import own_options, registry_of
@@ -38,14 +39,16 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         record = call_record(task, args, kwargs) | {"enqueued_at": now()}
         keys = key_options(own_options.get(task.module_path, {}), args, kwargs)
         self.registry.warn_if_unserved(task.queue_name)
+        signer = signer_of(self.alias)
         job = own.using(**keys).push(**record)
-        result = task_result(task, job.id, record, Status.READY)
+        result = task_result(task, signer.sign(job.id), record, Status.READY)
         if job.outcome != "duplicate":
             signals.task_enqueued.send(type(self), task_result=result)
         return result
 
     def get_result(self, result_id: str) -> Any:
-        app, connector, id = self.registry.app, self.registry.connector, str(result_id)
+        app, connector = self.registry.app, self.registry.connector
+        id = str(job_id(result_id, self.alias))
         found = read_committed(app.job(id))
         if not found and app.connector is connector:  # or else the jobs are in another database
             found = read_uncommitted(connector.connection(None), connector._table, id)

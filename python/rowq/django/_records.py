@@ -117,13 +117,13 @@ def read_uncommitted(connection: Any, table: str, id: str) -> tuple[Record, Any]
     return None
 
 
-def task_result(task: Any, id: object, record: Record, status: Any) -> Any:
+def task_result(task: Any, id: str, record: Record, status: Any) -> Any:
     errors = record.get("errors", [])
     workers = list(filter(None, [*(worker for _, worker in errors), record.get("worker")]))
     attempts = min(record.get("attempts", 0), _MAX_ATTEMPTS)
     result = base.TaskResult(
         task=task,
-        id=str(id),
+        id=id,
         status=status,
         # The payload of a schedule is the same for all its jobs, so it has no time.
         enqueued_at=read_time(record.get("enqueued_at") or record.get("started_at")),

@@ -21,6 +21,7 @@ from ._compat import (
     task_backends,
     tasks_logger,
 )
+from ._ids import result_id
 from ._records import (
     WRAPPED_VALUE,
     FinalRecord,
@@ -86,14 +87,14 @@ class Runner:
         if event.outcome == "expired":
             self.announce_end(event)
 
-    def result(self, id: object, record: Record, status: Any) -> Any:
+    def result(self, id: int | str, record: Record, status: Any) -> Any:
         task = self.task.using(
             backend=self.alias,
             priority=record.get("priority"),
             queue_name=self.valid_queue(record["queue"]),  # an operator may have moved the job
             run_after=read_time(record.get("run_after")),
         )
-        return task_result(task, id, record, status)
+        return task_result(task, result_id(id, self.alias), record, status)
 
     def valid_queue(self, wanted: str) -> str:
         queues = task_backends[self.alias].queues

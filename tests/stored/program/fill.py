@@ -163,7 +163,8 @@ def fill_python():
         "django-unique": (django.clean.using(run_after=tomorrow).enqueue("a.org"), "scheduled"),
         "django-sleep": (django.remind.enqueue(), "waiting"),
     }
-    ids.update({name: int(job.id) for name, (job, _) in jobs.items()})
+    # Django's ids may end with a signature.
+    ids.update({name: int(str(job.id).partition(":")[0]) for name, (job, _) in jobs.items()})
     expected = {ids[name]: state for name, (_, state) in jobs.items()}
     with running(*PYTHON_WORKERS):
         until(lambda: {id: state for id, state in states().items() if id in expected}, expected)

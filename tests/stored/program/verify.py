@@ -20,6 +20,8 @@ from support import (
     until,
 )
 
+from rowq.django import result_id
+
 FORMAT = int(sys.argv[1])
 ids = dict(sql("SELECT name, id FROM names"))
 
@@ -97,7 +99,7 @@ def check_states():
     expect({name: found[ids[name]] for name in expected}, expected)
     groups = pick(cli("job-group", "ls"), "name", "state", "done", "pending")
     expect(groups, {("closed", "closed", 1, 1), ("open", "open", 0, 0)})
-    failed = django.refuse.get_result(str(ids["django-dead"]))
+    failed = django.refuse.get_result(result_id(ids["django-dead"]))
     expect([failed.status, failed.args], ["FAILED", ["eve"]])
     expect([error.exception_class_path for error in failed.errors], ["builtins.ValueError"])
 
@@ -138,7 +140,7 @@ def check_unique_keys():
     for key, name in {"k": "scheduled", "w": "window"}.items():
         pushed = cli("push", "--queue", "shell", "--unique-key", key, "--unique-window", "1h", "x")
         expect(pushed, [{"id": ids[name], "outcome": "duplicate"}])
-    expect(django.clean.enqueue("a.org").id, str(ids["django-unique"]))
+    expect(django.clean.enqueue("a.org").id, result_id(ids["django-unique"]))
     # Python's keys of format 0 are the one thing that matches no new push.
     expect(tasks.echo.using(unique_key="p").push("x").id == ids["python-unique"], FORMAT > 0)
 
@@ -182,7 +184,7 @@ def check_python_results():
         receipt = tasks.Receipt(f"old {name}", Decimal("12.50"), at)
         expect(tasks.order.job(ids[name]).result(90), receipt)
     for name, value in DJANGO_RESULTS.items():
-        result = django.welcome.get_backend().get_result(str(ids[name]))
+        result = django.welcome.get_backend().get_result(result_id(ids[name]))
         expect([result.status, result.return_value], ["SUCCESSFUL", value])
 
 

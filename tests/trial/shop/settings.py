@@ -2,7 +2,7 @@
 
 import os
 
-SECRET_KEY = "unused"
+SECRET_KEY = "for tests"
 ALLOWED_HOSTS = ["127.0.0.1"]
 TIME_ZONE = "UTC"
 ROOT_URLCONF = "shop.web"

@@ -187,6 +187,41 @@ secret_env = "SIGNING"
     }
 }
 
+using StoredPasswords = Hostile;
+ROWQ_CASES(StoredPasswords, cases_where([](const Case& c) {
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+// PostgreSQL's socket needs no password, so it accepts any. The other servers have one in their URL.
+TEST_P(StoredPasswords, are_masked_in_logs_errors_steps_and_progress) {
+    const std::string url = output_of("printf %s \"$ROWQ_DB\"");
+    const bool is_postgres = url.starts_with("postgres");
+    const auto start = url.find(':', url.find("//")) + 1;
+    const auto password =
+        is_postgres ? "s3cret/w0rd&more" : url.substr(start, url.find('@') - start);
+    const auto head = password.substr(0, 6), tail = password.substr(6);
+    folder.write("password", password);
+    folder.write("job.sh", "head='" + head + "' tail='" + tail + "'" + R"(
+        say() { printf '%s' "$head"; sleep 0.1; printf '%s\n' "$tail"; }
+        rowq job progress 50% "at $head$tail"
+        until rowq show "$ROWQ_ID" | grep 'at \(\*\*\*\|'"$head"'\)' >progress; do sleep 0.1; done
+        say; echo "url: $head$tail" | sed 's|/|%2f|; s|&|%26|'
+        printf '%65533s%s' '' "$head"; sleep 0.1; echo "$tail"
+        rowq step login -- sh -c 'echo "denied: $0" >&2; exit 1' "$head$tail"
+        say >&2; exit 1)");
+    for (const std::string source : {"--password-command 'cat password'", ""}) {
+        const auto variable = source.empty() && is_postgres ? "PGPASSWORD=$(<password) " : "";
+        output_of("rowq push --result x");
+        static_cast<void>(
+            run(variable + "rowq work --drain --max-attempts 1 --exec 'sh job.sh' "s + source));
+        EXPECT_TRUE(has(output_of("cat progress"), "at ***"));
+    }
+    const auto stored = output_of("for id in 1 2; do rowq show $id; rowq show $id --json; done") +
+                        run("rowq result 1").err + output_of("rowq history --json");
+    EXPECT_TRUE(has(stored, "denied: ***")) << stored;
+    EXPECT_FALSE(has(stored, head) || has(stored, tail)) << stored;
+}
+
 #if ROWQ_WITH_MYSQL
 
 // Pretends to be a MySQL server without TLS, and asks its first client for an authentication plugin.

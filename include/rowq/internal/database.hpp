@@ -31,6 +31,11 @@ struct DatabaseInfo {
 /// @throws Error `connect` for a malformed URL, `missing_driver` if this build lacks the driver.
 [[nodiscard]] ROWQ_API DatabaseInfo database_info(std::string_view url);
 
+/// Replaces each database password that this process has used with "***", also where it is percent-encoded. One
+/// of fewer than 12 characters is replaced only in a URL and after "password=". Call it before you shorten
+/// a text, because a part of a password stays. Thread safe.
+[[nodiscard]] ROWQ_API std::string mask_passwords(std::string_view text);
+
 /// Runs and commits one statement, such as one of migration_sql(), and returns its rows. Thread safe.
 ///
 /// @param broker Provides a pooled connection. It need not be started, and must not have stopped.

@@ -5,6 +5,7 @@
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/model/table/description.hpp"
 
+#include <rowq/internal/database.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <nlohmann/json.hpp>
@@ -101,7 +102,7 @@ std::optional<JobProgress> progress_from_json(const json& job) {
 }
 
 json problem_to_json(const WorkerProblem& problem) {
-    json object{{"code", problem.code}, {"message", problem.message}};
+    json object{{"code", problem.code}, {"message", mask_passwords(problem.message)}};
     if (problem.queue) object["queue"] = *problem.queue;
     if (problem.job) object["job"] = id_to_json(*problem.job);
     return object;
@@ -131,7 +132,7 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
     put("dead_letter", one.dead_letter);
     put("filter", one.filter);
     put("kinds", one.kinds);
-    put("error", one.error);
+    put("error", mask_passwords(one.error));
     put("where", one.where);
     put("batch_wait_ms", one.batch_wait.count());
     put("outcomes", outcomes_to_json(one.outcomes, now));

@@ -5,6 +5,7 @@
 #include "features/cron/definition.hpp"
 #include "features/cron/timing.hpp"
 
+#include <rowq/internal/database.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <algorithm>
@@ -170,7 +171,8 @@ bool ScheduleStore::remove(const std::string& name) {
 void ScheduleStore::record_error(const UpcomingRun& run, std::string_view error) {
     write(db::make_call(
         sql_.record_error,
-        {run.name, run.revision, printable(shortened(error, max_schedule_error_bytes))}));
+        {run.name, run.revision,
+         printable(shortened(mask_passwords(error), max_schedule_error_bytes))}));
 }
 
 // The server limits the time between round trips, so that a frozen process loses the lock. The

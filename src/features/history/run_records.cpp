@@ -133,7 +133,8 @@ void Record::settled(const Job& job, const Error* failure) noexcept try {
         const auto own_error = run.error.empty() ? "" : "\nthe run had failed: " + run.error;
         run.outcome = RunOutcome::lost;
         if (!omits_errors)
-            run.error = printable(shortened(failure->what(), max_error_bytes)) + own_error;
+            run.error =
+                printable(shortened(mask_passwords(failure->what()), max_error_bytes)) + own_error;
     }
     recorder().write_later(*this);
 } catch (...) { // out of memory
@@ -149,7 +150,7 @@ void Record::write_as_failed_step(const Job& job, std::string error) {
 
 // After its first words, an error quotes the handler's output or exception.
 void Record::set_error(std::string error) {
-    if (omits_errors) error.clear();
+    error = omits_errors ? "" : mask_passwords(error);
     run.error = log_limit() == 0 ? error.substr(0, error.find_first_of(":\n")) : std::move(error);
 }
 

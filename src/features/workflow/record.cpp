@@ -2,6 +2,7 @@
 
 #include "core/foundation/base/value_conversions.hpp"
 
+#include <rowq/internal/database.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
@@ -112,9 +113,10 @@ std::int64_t take_number(std::string_view& fields) {
 }
 
 std::string encode_failure(const StepFailed& failure) {
-    return as_field(shortened(failure.what(), StepFailed::max_bytes)) +
-           as_field(shortened(failure.code(), StepFailed::max_bytes)) +
-           as_field(failure.details()) + shortened_error(failure.trace(), StepFailed::max_bytes);
+    return as_field(shortened(mask_passwords(failure.what()), StepFailed::max_bytes)) +
+           as_field(shortened(mask_passwords(failure.code()), StepFailed::max_bytes)) +
+           as_field(mask_passwords(failure.details())) +
+           shortened_error(mask_passwords(failure.trace()), StepFailed::max_bytes);
 }
 
 StepFailed failure_of(const Record& step) {

@@ -5,6 +5,7 @@
 #include "features/workflow/sql/waits.hpp"
 
 #include <rowq/failure.hpp>
+#include <rowq/internal/database.hpp>
 
 #include <algorithm>
 
@@ -155,8 +156,8 @@ void Run::omit_result(std::string_view reason) {
     if (requires_result()) throw JobFailure(std::string(reason), dead_letter());
     const std::lock_guard lock(mutex_);
     result_ = {
-        .value_error =
-            "its result was not kept: " + printable(shortened(reason, max_reason_bytes))};
+        .value_error = "its result was not kept: " +
+                       printable(shortened(mask_passwords(reason), max_reason_bytes))};
 }
 
 void Run::note_receipt(const std::string& event_owner, std::int64_t version) {

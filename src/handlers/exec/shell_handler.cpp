@@ -5,6 +5,7 @@
 #include "handlers/result_json.hpp"
 
 #include <rowq/config.hpp>
+#include <rowq/internal/database.hpp>
 #include <rowq/internal/text.hpp>
 #include <rowq/schedule.hpp>
 
@@ -300,7 +301,8 @@ Outcome ShellHandler::outcome_of(const CommandResult& end, const OutcomeFile& fi
     // Shortens the output once, rather than for each job of a batch.
     const auto details = [&] {
         constexpr std::size_t max_recorded_bytes = 2'000;
-        const auto message = shortened_error(reason + ": " + end.stderr_text, max_recorded_bytes);
+        const auto message =
+            shortened_error(reason + ": " + mask_passwords(end.stderr_text), max_recorded_bytes);
         return message.substr(reason.size() + 2);
     };
     if (end.timed_out) throw JobTimeout(reason, std::nullopt, details());

@@ -5,6 +5,7 @@
 #include "handlers/post/response_rules.hpp"
 #include "handlers/usage_error.hpp"
 
+#include <rowq/internal/database.hpp>
 #include <rowq/internal/text.hpp>
 #include <rowq/workflow.hpp>
 
@@ -143,7 +144,8 @@ Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
     if (!reachability.problem().empty()) return snooze(reachability.next_delay());
     std::optional<std::chrono::steady_clock::time_point> grace_deadline;
     const auto headers = headers_of(body, delivery);
-    const auto max_body = delivery.keeps_result() ? max_value_bytes + 1 : max_recorded_response;
+    // A password at the end of the excerpt can be masked only as a whole.
+    const auto max_body = delivery.keeps_result() ? max_value_bytes + 1 : 4 * max_recorded_response;
     const auto reply = client_.post(headers, body, max_body, [&] {
         if (delivery.maybe_lost() || delivery.cancelled()) return true;
         const auto now = std::chrono::steady_clock::now();
@@ -181,8 +183,8 @@ Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
     // The body may quote the payload, so it is stored, but the worker does not print it.
     const auto reason = fmt::format("HTTP status {}", reply.status);
     const auto excerpt = [&] {
-        return printable(
-            without_secrets(reply.body.substr(0, max_recorded_response), secrets_of(headers)));
+        return printable(without_secrets(
+            mask_passwords(reply.body).substr(0, max_recorded_response), secrets_of(headers)));
     };
     if (status_class == StatusClass::delivered) {
         if (delivery.log_limit() > 0)

@@ -1,5 +1,7 @@
 #include "core/storage/db/url.hpp"
 
+#include "core/storage/db/known_passwords.hpp"
+
 #include <rowq/error.hpp>
 
 #include <fmt/format.h>
@@ -272,6 +274,7 @@ ServerUrl::ServerUrl(std::string_view url)
     : redacted_url_(redact(url)), passwords_(passwords_in(url)) {
     if (const std::string why = ambiguity_in(url); !why.empty()) reject(why);
     if (url.find('\0') != none) reject("it contains a zero byte");
+    for (const auto& password : passwords_) remember_password(password);
 }
 
 void ServerUrl::reject(std::string_view why) const {

@@ -8,6 +8,7 @@
 #include "core/storage/sql/schema/column_types.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/internal/database.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <nlohmann/json.hpp>
@@ -305,9 +306,10 @@ std::shared_ptr<const Failure> failure_record(
     const auto fitted = [&](std::string_view text, std::size_t max_bytes) {
         return printable(shortened_error(text, max_bytes), limits.character_bytes);
     };
+    const auto masked = mask_passwords(message);
     const auto error_within = [&](std::size_t max_bytes) {
         if (!reserved.empty()) return std::string(reserved);
-        auto text = fitted(failed.message, max_bytes);
+        auto text = fitted(masked, max_bytes);
         const auto changed = lifecycle::unreserved(text);
         return changed == text ? text : shortened(changed, max_bytes);
     };

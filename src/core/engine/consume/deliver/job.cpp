@@ -4,6 +4,7 @@
 #include "core/foundation/base/json_object.hpp"
 #include "core/model/lifecycle/failed_step.hpp"
 
+#include <rowq/internal/database.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <algorithm>
@@ -137,8 +138,9 @@ std::unique_ptr<DeliveryRecord> Job::copy_record() const {
 
 void Job::set_progress(double fraction, std::string_view message) {
     constexpr std::size_t max_bytes = 200;
+    auto stored = shortened(mask_passwords(message), max_bytes);
     const std::lock_guard lock(mutex_);
-    progress_ = {fraction > 0 ? std::min(fraction, 1.0) : 0, shortened(message, max_bytes)};
+    progress_ = {fraction > 0 ? std::min(fraction, 1.0) : 0, std::move(stored)};
 }
 
 std::optional<JobProgress> Job::progress() const {

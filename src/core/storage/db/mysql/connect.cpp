@@ -2,6 +2,7 @@
 
 #include "core/foundation/platform/socket_options.hpp"
 #include "core/storage/db/deadline.hpp"
+#include "core/storage/db/known_passwords.hpp"
 #include "core/storage/db/mysql/error.hpp"
 
 #include <rowq/internal/certificates.hpp>
@@ -251,6 +252,7 @@ MysqlHandle connect_mysql(
     SocketWatchdog& watchdog, SocketGroup* sockets) {
     const auto fetched = hooks.fetch_password(url.name());
     const std::string& password = fetched ? *fetched : url.password;
+    remember_password(password);
     // The library must be initialized once before any thread uses it.
     static const int ready = mysql_library_init(0, nullptr, nullptr);
     MysqlHandle handle(mysql_init(nullptr));

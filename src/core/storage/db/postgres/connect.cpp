@@ -1,5 +1,6 @@
 #include "core/storage/db/postgres/connect.hpp"
 
+#include "core/storage/db/known_passwords.hpp"
 #include "core/storage/db/postgres/error.hpp"
 #include "core/storage/db/postgres/session_settings.hpp"
 
@@ -7,6 +8,8 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cstdlib>
+#include <cstring>
 #include <utility>
 #include <vector>
 
@@ -24,6 +27,45 @@ PgHandle start(const PgOptions& options) {
     keys.push_back(nullptr);
     values.push_back(nullptr);
     return PgHandle(PQconnectStartParams(keys.data(), values.data(), 0));
+}
+
+// See PostgresUrl::needs_proof(). Before libpq 16, only channel binding keeps the password back. It also refuses
+// servers that ask for none, so it is required only if there is one. Only libpq knows whether its file has one, and
+// only for the first host of PGHOST. It sends nothing before the handshake.
+PgHandle start_withholding_password(PgOptions options) {
+    if (PQlibVersion() >= 160000) {
+        options["require_auth"] = "!password,!md5";
+        return start(options);
+    }
+    const char* const hosts = std::getenv("PGHOST");
+    const bool has_more_hosts =
+        !options.contains("host") && hosts != nullptr && std::strchr(hosts, ',') != nullptr;
+    if (!options.contains("password") && !has_more_hosts) {
+        PgHandle handle = start(options);
+        if (!handle || *PQpass(handle.get()) == '\0') return handle;
+    }
+    options["channel_binding"] = "require";
+    return start(options);
+}
+
+// libpq has no code for this refusal.
+bool has_withheld_password(std::string_view failure) {
+    return failure.find("channel binding") != std::string_view::npos ||
+           failure.find("authentication method requirement") != std::string_view::npos;
+}
+
+Error unproved_server_error(std::string_view url, std::string failure) {
+    auto details = connect_error(url, std::move(failure)).details();
+    details.retryable = false; // like a wrong password
+    return {
+        ErrorCode::connect,
+        fmt::format(
+            "cannot connect to {0}: the server has not proved who it is, so it gets no password. To "
+            "check its certificate, append {1}sslmode=verify-full&sslrootcert=system to the URL, or "
+            "name its authority's file in place of system. If you trust the network, append "
+            "{1}sslmode=prefer instead",
+            url, url.find('?') == std::string_view::npos ? '?' : '&'),
+        std::move(details)};
 }
 
 std::string timeout_message(const PgOptions& options) {
@@ -148,8 +190,10 @@ PgHandle connect_postgres(
         const auto limit = shared.url.connect_timeout();
         const auto deadline =
             deadline_after(limit ? milliseconds(*limit) : per_host, shared.shutdown);
-        PgHandle handle = start(attempts[i]);
+        PgHandle handle =
+            shared.url.needs_proof() ? start_withholding_password(attempts[i]) : start(attempts[i]);
         std::string failure = handshake(handle.get(), attempts[i], deadline, sockets);
+        if (handle) remember_password(PQpass(handle.get())); // wherever libpq has found it
         if (failure.empty()) failure = set_up(handle.get(), deadline, shared);
         if (failure.empty()) return handle;
         abandon(handle);
@@ -159,7 +203,10 @@ PgHandle connect_postgres(
         if (sqlstate_in(failures).starts_with("28")) break;
     }
     if (password) failures = scrub(std::move(failures), {*password});
-    throw connect_error(shared.url.name(), shared.url.without_passwords(failures));
+    failures = shared.url.without_passwords(failures);
+    if (shared.url.needs_proof() && has_withheld_password(failures))
+        throw unproved_server_error(shared.url.name(), std::move(failures));
+    throw connect_error(shared.url.name(), std::move(failures));
 }
 
 SimpleQueryResult run_simple_query(PGconn* connection, const std::string& text, Deadline deadline) {

@@ -7,6 +7,8 @@
 
 #include <libpq-fe.h>
 
+#include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <utility>
 
@@ -82,6 +84,41 @@ std::vector<std::string> list_of(const PgOptions& options, const std::string& ke
     }
 }
 
+std::string setting_of(const PgOptions& options, const char* key, const char* variable) {
+    if (const auto found = options.find(key); found != options.end()) return found->second;
+    const char* const value = std::getenv(variable);
+    return value == nullptr ? "" : value;
+}
+
+// Only libpq reads a service's settings, so naming one counts too.
+bool has_chosen_mode(const PgOptions& options) {
+    constexpr std::array<std::pair<const char*, const char*>, 3> modes{
+        {{"sslmode", "PGSSLMODE"},
+         {"channel_binding", "PGCHANNELBINDING"},
+         {"service", "PGSERVICE"}}};
+    const auto is_set = [&](const auto& mode) {
+        return !setting_of(options, mode.first, mode.second).empty();
+    };
+    const bool knows_require_auth = PQlibVersion() >= 160000; // earlier ones ignore the variable
+    return std::ranges::any_of(modes, is_set) ||
+           (knows_require_auth && is_set(std::pair("require_auth", "PGREQUIREAUTH"))) ||
+           setting_of(options, "gssencmode", "PGGSSENCMODE") == "require";
+}
+
+// libpq connects to a host's address if it has one, and otherwise to its name.
+bool has_remote_host(const PgOptions& options) {
+    const PgOptions given{
+        {"host", setting_of(options, "host", "PGHOST")},
+        {"hostaddr", setting_of(options, "hostaddr", "PGHOSTADDR")}};
+    auto hosts = list_of(given, "host");
+    const auto addresses = list_of(given, "hostaddr");
+    hosts.resize(std::max(hosts.size(), addresses.size()));
+    for (std::size_t i = 0; i < addresses.size(); ++i) {
+        if (!addresses[i].empty()) hosts[i] = addresses[i];
+    }
+    return !std::ranges::all_of(hosts, is_local_host);
+}
+
 // Returns one set of options per host. Lists of mismatched length are left for libpq to reject.
 std::vector<PgOptions> split_hosts(const PgOptions& options) {
     const auto hosts = list_of(options, "host");
@@ -133,6 +170,7 @@ PostgresUrl::PostgresUrl(std::string_view url, std::chrono::milliseconds stateme
     auto options = parse(without_option(url, "pool_mode"), *this);
     add_defaults(options, statement_timeout);
     locate_system_certificates(options);
+    needs_proof_ = !has_chosen_mode(options) && has_remote_host(options);
     attempts_ = with_preference(split_hosts(options));
 }
 

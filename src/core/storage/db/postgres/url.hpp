@@ -35,12 +35,17 @@ public:
     // The timeout for each attempt, if the URL sets one.
     [[nodiscard]] std::optional<std::chrono::seconds> connect_timeout() const;
 
+    // Whether a server must prove by SCRAM that it knows the password, before it gets anything that reveals it. That
+    // applies if a host is remote, and the user has not chosen how to secure the connection.
+    [[nodiscard]] bool needs_proof() const noexcept { return needs_proof_; }
+
     // rowq's own option pool_mode; `unknown` if the URL lacks it.
     [[nodiscard]] PoolMode pool_mode() const noexcept { return pool_mode_; }
 
 private:
     std::vector<PgOptions> attempts_;
     PoolMode pool_mode_ = PoolMode::unknown;
+    bool needs_proof_ = false;
 };
 
 } // namespace rowq::detail::db

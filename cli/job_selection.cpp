@@ -27,7 +27,8 @@ void JobSelection::add_filters(CLI::App& command, const std::vector<std::string>
         ->check(reject_empty_text);
     command
         .add_option(
-            "--fingerprint", fingerprint, "Only the jobs of this error group; see rowq errors")
+            "--fingerprint", fingerprint,
+            "Only the jobs of these error groups or variants, as in A,B; see rowq errors")
         ->check(reject_empty_text);
     for (const char* name :
          {"--state", "--queue", "--kind", "--error", "--search", "--fingerprint"})

@@ -72,6 +72,13 @@ bool equals_secret(std::string_view given, std::string_view secret) {
     return difference == 0;
 }
 
+void check_token(const http::Request& request, std::string_view token) {
+    if (token.empty() || !equals_secret(presented_token(request), token))
+        throw ApiError(
+            401, "unauthorized",
+            "send the token as a bearer token, or as the password of any user");
+}
+
 // Browsers send Sec-Fetch-Site only to HTTPS and loopback addresses, but Origin with every POST.
 bool is_cross_origin(const http::Request& request, const std::vector<std::string>& allowed_hosts) {
     if (const auto site = request.header("sec-fetch-site"))
@@ -95,13 +102,11 @@ void AccessPolicy::check_client(const http::Request& request) const {
         throw ApiError(
             403, "forbidden_host",
             "the Host header names an unknown host; if it is yours, pass it as --allow-host");
-    if (!token.empty() && !equals_secret(presented_token(request), token))
-        throw ApiError(
-            401, "unauthorized",
-            "send the token as a bearer token, or as the password of any user");
+    if (!is_token_in_address) check_token(request, token);
 }
 
 void AccessPolicy::check_api_call(const http::Request& request) const {
+    check_token(request, token);
     if (is_cross_origin(request, allowed_hosts))
         throw ApiError(403, "cross_origin", "the API refuses requests from pages of other origins");
     if (request.method != "POST") return;

@@ -174,7 +174,11 @@ json AdminJson::of(const RunRecord& run) const {
 }
 
 json AdminJson::of(const EraseReport& report) const {
-    json object{{"erased", json::array()}, {"skipped", json::array()}, {"notes", report.notes}};
+    json object{
+        {"erased", json::array()},
+        {"skipped", json::array()},
+        {"remaining", report.remaining},
+        {"notes", report.notes}};
     for (const auto& job : report.erased) object["erased"].push_back(id(job));
     for (const auto& job : report.skipped)
         object["skipped"].push_back({{"id", id(job.id)}, {"reason", job.reason}});
@@ -205,6 +209,9 @@ json AdminJson::of(const ErrorGroup& group) const {
     if (group.first_seen) object["first_seen"] = time_text(*group.first_seen);
     if (group.last_seen) object["last_seen"] = time_text(*group.last_seen);
     if (group.example) object["example"] = id(*group.example);
+    for (const auto& one : group.variants)
+        object["variants"].push_back(
+            {{"fingerprint", one.fingerprint}, {"summary", one.summary}, {"jobs", one.jobs}});
     return object;
 }
 

@@ -39,11 +39,8 @@ http::Response json_response(int status, const std::string& text) {
 }
 
 http::Response api_error_response(const ApiError& error) {
-    auto response =
-        json_response(error.status, json_text({{"code", error.code}, {"message", error.what()}}));
-    if (error.status == 401)
-        response.headers.emplace_back("WWW-Authenticate", R"(Basic realm="rowq", charset="UTF-8")");
-    return response;
+    return json_response(
+        error.status, json_text({{"code", error.code}, {"message", error.what()}}));
 }
 
 ApiError to_api_error(const Error& error) {
@@ -106,6 +103,12 @@ http::Response Dashboard::respond(Router router, const http::Request& request) {
     } catch (const std::exception& error) {
         response = failure_response({500, "failed", error.what()});
     }
+    // A browser answers only the Basic challenge with its login dialog.
+    if (response.status == 401)
+        response.headers.emplace_back(
+            "WWW-Authenticate", options_.access.is_token_in_address
+                                    ? R"(Bearer realm="rowq")"
+                                    : R"(Basic realm="rowq", charset="UTF-8")");
     response.headers.emplace_back("Content-Security-Policy", content_security_policy);
     response.headers.emplace_back("Cross-Origin-Opener-Policy", "same-origin");
     response.headers.emplace_back("Cross-Origin-Resource-Policy", "same-origin");

@@ -53,10 +53,19 @@ JobFilter filter_of(const json& arguments) {
     return filter;
 }
 
-BulkOptions bulk_options_of(const json& arguments) {
+// Performs a bulk action. A dry run also lists the first jobs that it has counted, for the client to confirm.
+json in_bulk(const json& arguments, const std::function<std::int64_t(const BulkOptions&)>& action) {
+    constexpr std::size_t max_listed = 100'000;
     BulkOptions options{.dry_run = arguments.value("dry_run", false)};
     if (arguments.contains("limit")) options.limit = arguments.at("limit").get<std::int64_t>();
-    return options;
+    json ids = json::array();
+    options.counted = [&](const Id& id) {
+        if (ids.size() < max_listed)
+            ids.push_back(AdminJson(AdminJson::Integers::as_strings).id(id));
+    };
+    json result{{"count", action(options)}};
+    if (options.dry_run) result["ids"] = std::move(ids);
+    return result;
 }
 
 void shorten_texts(JobInfo& job, std::size_t max_bytes) {
@@ -290,17 +299,36 @@ json get_run_stats(const Admin& admin, const json& arguments) {
 }
 
 json list_workers(const Admin& admin, const json&) {
-    return {{"workers", to_api_array(admin.workers())}};
+    return {
+        {"workers", to_api_array(admin.workers())}, {"lost", to_api_array(admin.lost_workers())}};
+}
+
+// Enqueueing can work while every job dies.
+void add_failed_jobs(const Admin& admin, json& schedules) {
+    std::vector<Id> ids;
+    for (const auto& one : schedules) {
+        if (one.contains("last_job")) ids.emplace_back(one.at("last_job").get<std::string>());
+    }
+    if (ids.empty()) return;
+    const auto page = admin.list({.filter = {.ids = ids}, .limit = ids.size()});
+    for (const auto& job : page.jobs) {
+        const bool has_failed =
+            job.state == JobState::dead || job.state == JobState::retrying ||
+            (job.last_error && job.state != JobState::done && job.state != JobState::cancelled);
+        for (auto& one : schedules) {
+            if (has_failed && job.id && one.value("last_job", "") == to_string(*job.id))
+                one["failed_job"] = {{"state", to_string(job.state)}};
+        }
+    }
 }
 
 json list_schedules(const Admin& admin, const json& arguments) {
     auto page = admin.schedules(text_of(arguments, "after").value_or(""), 100);
     for (auto& info : page.schedules)
         info.schedule.payload = shortened(info.schedule.payload, max_preview_bytes);
-    return {
-        {"now", time_text(page.now)},
-        {"schedules", to_api_array(page.schedules)},
-        {"more", page.more}};
+    auto schedules = to_api_array(page.schedules);
+    add_failed_jobs(admin, schedules);
+    return {{"now", time_text(page.now)}, {"schedules", std::move(schedules)}, {"more", page.more}};
 }
 
 json pause_schedule(const Admin& admin, const json& arguments) {
@@ -364,28 +392,31 @@ json delete_job(const Admin& admin, const json& arguments) {
 
 json retry_jobs(const Admin& admin, const json& arguments) {
     const auto filter = filter_of(arguments.at("filter"));
-    return {{"count", admin.retry_now(filter, bulk_options_of(arguments))}};
+    return in_bulk(
+        arguments, [&](const auto& options) { return admin.retry_now(filter, options); });
 }
 
 json redrive_jobs(const Admin& admin, const json& arguments) {
     if (!arguments.contains("filter") && !arguments.contains("from"))
         throw invalid_request("body.filter or body.from is required");
     const auto filter = filter_of(arguments.value("filter", json::object()));
-    const auto options = bulk_options_of(arguments);
     const auto from = text_of(arguments, "from"), to = text_of(arguments, "to");
-    return {
-        {"count", from ? admin.redrive_from(*from, filter, options, to)
-                       : admin.redrive(filter, options, to)}};
+    return in_bulk(arguments, [&](const auto& options) {
+        return from ? admin.redrive_from(*from, filter, options, to)
+                    : admin.redrive(filter, options, to);
+    });
 }
 
 json cancel_jobs(const Admin& admin, const json& arguments) {
     const auto filter = filter_of(arguments.at("filter"));
-    return {{"count", admin.cancel_all(filter, bulk_options_of(arguments))}};
+    return in_bulk(
+        arguments, [&](const auto& options) { return admin.cancel_all(filter, options); });
 }
 
 json delete_jobs(const Admin& admin, const json& arguments) {
     const auto filter = filter_of(arguments.at("filter"));
-    return {{"count", admin.delete_all(filter, bulk_options_of(arguments))}};
+    return in_bulk(
+        arguments, [&](const auto& options) { return admin.delete_all(filter, options); });
 }
 
 } // namespace

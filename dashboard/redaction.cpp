@@ -26,11 +26,11 @@ constexpr const char* redacted_mark = "[redacted]";
 // The response fields that hold ids, names, settings and rowq's own constants.
 bool is_safe_response_field(std::string_view name) {
     static const std::set<std::string_view> names{
-        "blocking_job", "check",       "checks",  "claim",      "code",  "cron",   "database",
-        "example",      "fingerprint", "id",      "job",        "kind",  "kinds",  "last_job",
-        "missed",       "name",        "outcome", "overlap",    "queue", "queues", "rate",
-        "relation",     "result",      "server",  "severity",   "state", "table",  "time_zone",
-        "type",         "version",     "worker",  "worker_pool"};
+        "blocking_job", "check",       "checks",  "claim",   "code",       "cron",  "database",
+        "example",      "fingerprint", "id",      "ids",     "job",        "kind",  "kinds",
+        "last_job",     "missed",      "name",    "outcome", "overlap",    "queue", "queues",
+        "rate",         "relation",    "result",  "server",  "severity",   "state", "table",
+        "time_zone",    "type",        "version", "worker",  "worker_pool"};
     return names.contains(name);
 }
 
@@ -231,8 +231,10 @@ Redaction::Redaction(const RedactionOptions& options)
 void Redaction::admit(json& arguments) {
     if (!is_on()) return;
     const json& filter = arguments.contains("filter") ? arguments.at("filter") : arguments;
+    // The fingerprint of a variant covers the quoted values of an error.
+    const bool names_variant = filter.value("fingerprint", "").find('-') != std::string::npos;
     if (filter.contains("search") || filter.contains("key") ||
-        (filter.contains("error") && hides_errors()))
+        ((filter.contains("error") || names_variant) && hides_errors()))
         throw invalid_request(
             "a filter by text could reveal redacted values: filter by fingerprint, kind or queue");
     if (!arguments.contains("cursor")) return;
@@ -251,6 +253,9 @@ void Redaction::apply(json& value, const std::string& name) {
         value = json::object();
     } else if (name == "evidence" && hides_errors()) {
         value = json::array();
+    } else if (name == "variants" && hides_errors()) {
+        for (auto& one : value)
+            one = {{"fingerprint", ""}, {"summary", redacted_mark}, {"jobs", one.at("jobs")}};
     } else if (value.is_structured()) {
         if (value.is_object()) hide_handler_output(value, name, hides_errors());
         for (auto member = value.begin(); member != value.end(); ++member)

@@ -3,6 +3,7 @@
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
 #include "dashboard/admin_json.hpp"
+#include "error_variants.hpp"
 #include "job_selection.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -117,6 +118,9 @@ void run(const GlobalOptions& globals, const CancelCommand& command) {
     const AdminSession session(globals);
     if (command.with_children) return cancel_with_children(globals, command, session.admin);
     if (!command.jobs.ids.empty()) return cancel_by_id(globals, command, session.admin);
+    require_choice_of_variants(
+        session.admin, command.jobs,
+        command.deletes ? std::nullopt : std::optional(JobState::retrying));
     command.bulk.run(
         globals, command.deletes ? "deleted" : "cancelled",
         [&](const BulkOptions& options) { return change_all(command, session.admin, options); });

@@ -35,6 +35,7 @@ void print_erasure(const GlobalOptions& globals, const EraseReport& report, bool
     };
     for (const auto& id : report.erased) print_job(id, "erased");
     for (const auto& job : report.skipped) print_job(job.id, "skipped, because " + job.reason);
+    for (const auto& place : report.remaining) print_line(printable(on_one_line(place)));
     if (report.erased.empty() && report.skipped.empty()) print_note(globals, "no job matches");
     for (const auto& note : report.notes) print_note(globals, note);
 }
@@ -47,8 +48,9 @@ void run_erase(const GlobalOptions& globals, const EraseCommand& command) {
     blame_arguments([&] { report = session.admin.erase(query); });
     print_erasure(globals, report, query.dry_run);
     flush_output();
-    if (!report.skipped.empty() && !query.dry_run)
-        throw std::runtime_error("some jobs were skipped, so the erasure is not complete");
+    if (!(report.skipped.empty() && report.remaining.empty()) && !query.dry_run)
+        throw std::runtime_error(
+            "something was skipped or remains, so the erasure is not complete");
 }
 
 } // namespace

@@ -3,6 +3,7 @@
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
 #include "dashboard/admin_json.hpp"
+#include "error_variants.hpp"
 #include "job_selection.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -47,6 +48,9 @@ void run(const GlobalOptions& globals, const ErrorsCommand& command) {
         for (const auto& group : groups) print_json(dashboard::AdminJson().of(group));
     } else {
         print_error_groups(groups, session.admin.info().now);
+        for (const auto& group : groups) {
+            if (group.variants.size() > 1) print_line("\n" + variant_lines(group));
+        }
     }
     flush_output();
     if (found > command.limit)

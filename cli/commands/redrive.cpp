@@ -3,6 +3,7 @@
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
 #include "dashboard/admin_json.hpp"
+#include "error_variants.hpp"
 #include "job_selection.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -94,6 +95,7 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
         throw UsageError("--from is required: the table has no failed_at column or dead status, "
                          "so name its dead-letter queue or table");
     if (command.from_step) return redrive_from_step(globals, command, session.admin);
+    if (!command.from) require_choice_of_variants(session.admin, jobs, JobState::dead);
     const auto filter = jobs.filter();
     const auto moved = command.bulk.run(globals, "moved", [&](const BulkOptions& options) {
         return command.from ? session.admin.redrive_from(*command.from, filter, options, command.to)
@@ -103,6 +105,8 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
     const bool needs_origin = command.from && table.has_queues && !command.to;
     if (named == 0 && !globals.quiet && moved != command.bulk.limit) {
         if (needs_origin) report_jobs_without_origin(globals, command, session.admin, moved);
+        if (command.from && moved == 0 && table.records_errors)
+            print_note(globals, "--from takes only jobs that have failed");
         if (!command.from && !filter.state && table.records_errors)
             report_skipped_states(globals, command, session.admin);
     }
@@ -110,7 +114,7 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
     throw std::runtime_error(fmt::format(
         "{} of {} jobs were not moved, since they are missing, not {}, running, "
         "locked or finished{}",
-        named - moved, named, command.from ? "in " + *command.from : "dead",
+        named - moved, named, command.from ? "failed jobs in " + *command.from : "dead",
         needs_origin   ? ", or need --to"
         : command.from ? ""
                        : "; for a job in a dead letter, pass --from"));

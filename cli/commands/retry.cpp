@@ -2,6 +2,7 @@
 #include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
+#include "error_variants.hpp"
 #include "job_selection.hpp"
 
 #include <rowq/internal/text.hpp>
@@ -55,6 +56,7 @@ void run(const GlobalOptions& globals, const RetryCommand& command) {
     command.jobs.require_any();
     static_cast<void>(resolve_queue(describe(globals), command.jobs.queue));
     const AdminSession session(globals);
+    require_choice_of_variants(session.admin, command.jobs, JobState::retrying);
     const auto filter = command.jobs.filter();
     // Looks first, because a worker may take a job as soon as it is due.
     std::int64_t due = 0;
@@ -88,6 +90,7 @@ struct MoveCommand {
 void run(const GlobalOptions& globals, const MoveCommand& command) {
     command.jobs.require_any();
     const AdminSession session(globals);
+    require_choice_of_variants(session.admin, command.jobs, JobState::retrying);
     const auto filter = command.jobs.filter();
     const auto moved = command.bulk.run(globals, "moved", [&](const BulkOptions& options) {
         return session.admin.move(filter, command.to, options);

@@ -1,6 +1,7 @@
 // rowq ui: serves the dashboard and its JSON API.
 #include "commands/commands.hpp"
 #include "core/foundation/platform/pollable_flag.hpp"
+#include "core/foundation/platform/system.hpp"
 #include "dashboard/dashboard.hpp"
 #include "listen_option.hpp"
 
@@ -8,9 +9,11 @@
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
+#include <array>
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
@@ -31,7 +34,20 @@ struct UiCommand {
     dashboard::RedactionOptions redaction;
 };
 
-// There is no option for the token itself, because other users can read command lines.
+// Only a terminal gets a new token, because other output tends to end up in a log.
+std::string make_ui_token() {
+    if (isatty(STDOUT_FILENO) == 0)
+        throw UsageError(
+            "without a token, every user of this machine could read and delete jobs, and rowq shows one "
+            "of its own only on a terminal; run \"(umask 077; openssl rand -hex 16 >token)\", and "
+            "pass --token-file token, or set ROWQ_UI_TOKEN");
+    std::array<std::byte, 16> bytes{};
+    if (!platform::fill_with_random_bytes(bytes))
+        throw std::runtime_error("the system has no random bytes for a token");
+    return fmt::format("{:02x}", fmt::join(bytes, ""));
+}
+
+// Returns an empty text if none is given. There is no option for the token itself, because other users can read command lines.
 std::string read_ui_token(const std::optional<std::string>& file) {
     constexpr std::size_t min_length = 16; // nothing limits the rate of guesses
     std::string token;
@@ -121,11 +137,8 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
     options.path_prefix = checked_path_prefix(options.path_prefix);
     options.logs_changes = !globals.quiet;
     options.access.token = read_ui_token(command.token_file);
-    if (options.access.token.empty() && !endpoint.is_loopback())
-        throw UsageError(fmt::format(
-            "--listen: {} is not a loopback address, so anyone who can reach it could read and "
-            "delete jobs; set ROWQ_UI_TOKEN or pass --token-file",
-            endpoint.address));
+    options.access.is_token_in_address = options.access.token.empty();
+    if (options.access.is_token_in_address) options.access.token = make_ui_token();
 
     limit_writes_after_stop_signal();
     dashboard::ServedTables tables(tables_to_serve(globals), command.redaction);
@@ -134,8 +147,8 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
     dashboard::Dashboard site(tables, options);
     const http::Server server(
         endpoint, [&site](const http::Request& request) { return site.handle(request); });
-    const auto url =
-        fmt::format("http://{}{}/", server.endpoint().to_string(), options.path_prefix);
+    auto url = fmt::format("http://{}{}/", server.endpoint().to_string(), options.path_prefix);
+    if (options.access.is_token_in_address) url += "#token=" + options.access.token;
     nlohmann::json urls{{"url", url}};
     auto text = fmt::format("The dashboard is at {} (Ctrl-C stops it)\n", url);
     std::optional<http::Server> metrics_server;
@@ -150,7 +163,7 @@ void run_ui(const GlobalOptions& globals, const UiCommand& command) {
     }
     if (globals.json)
         print_unbuffered(format_json_line(urls));
-    else if (!globals.quiet)
+    else if (!globals.quiet || options.access.is_token_in_address)
         print_unbuffered(text);
 
     stop_requested.wait();
@@ -168,15 +181,13 @@ void add_ui(CLI::App& app, const GlobalOptions& globals) {
     auto* ui = app.add_subcommand("ui", "Serve the dashboard and its JSON API, until stopped");
     ui->footer("Example:\n  rowq ui\n"
                "  rowq ui --listen :8642 --token-file /etc/rowq/token --read-only");
-    ui->add_option(
-        "--listen", command->listen,
-        "HOST:PORT. Any host but loopback needs a token. Default: " + command->listen);
+    ui->add_option("--listen", command->listen, "HOST:PORT. Default: " + command->listen);
     ui->add_option(
         "--metrics-listen", command->metrics_listen,
         "Serve /metrics and /healthz on this HOST:PORT, without the token. Default: off");
     ui->add_option(
         "--token-file", command->token_file,
-        "A file with the token that clients must send. Default: ROWQ_UI_TOKEN, or none");
+        "A file with the token that clients must send. Default: ROWQ_UI_TOKEN, or on a terminal a new one");
     ui->add_flag("--read-only", access.read_only, "Refuse every change");
     auto& redaction = command->redaction;
     auto* redact =

@@ -63,7 +63,8 @@ std::string running_ids(const WorkerSubscription& subscription, Timestamp now) {
     return parts.empty() ? "-" : fmt::format("{}", fmt::join(parts, ", "));
 }
 
-void print_workers(const std::vector<WorkerInfo>& workers, Timestamp now) {
+void print_workers(
+    const std::vector<WorkerInfo>& workers, const std::vector<WorkerInfo>& lost, Timestamp now) {
     const auto ago = [&](Timestamp time) {
         return format_relative_time(std::min<Timestamp>(time, now) - now);
     };
@@ -93,6 +94,12 @@ void print_workers(const std::vector<WorkerInfo>& workers, Timestamp now) {
                     one.outcomes.failures, to_string(*job)));
         }
     }
+    for (const auto& worker : lost) {
+        for (const auto& one : worker.subscriptions)
+            cells.push_back(
+                {worker.name, subscription_name(one), "lost", "-", "-", ago(worker.started_at),
+                 ago(worker.heartbeat_at), worker.version, kinds_text(one.kinds), "-"});
+    }
     print_table(
         {"PROCESS", "QUEUE", "STATE", "BUSY", "STUCK", "STARTED", "HEARTBEAT", "VERSION", "KINDS",
          "RUNNING"},
@@ -105,7 +112,8 @@ void print_workers(const std::vector<WorkerInfo>& workers, Timestamp now) {
 TableInfo info_if_readable(const Admin& admin, const std::vector<WorkerInfo>& workers) try {
     return admin.info();
 } catch (const Error&) {
-    if (workers.empty()) return {};
+    if (workers.empty())
+        return {.now = std::chrono::floor<Timestamp::duration>(Timestamp::clock::now())};
     return {.now = std::ranges::max(workers, {}, &WorkerInfo::heartbeat_at).heartbeat_at};
 }
 
@@ -117,12 +125,12 @@ void run_workers(const GlobalOptions& globals) {
         return flush_output();
     }
     const auto info = info_if_readable(session.admin, workers);
+    const auto lost = session.admin.lost_workers();
+    if (!workers.empty() || !lost.empty()) print_workers(workers, lost, info.now);
     if (workers.empty())
         print_line(fmt::format(
             "No process has sent a heartbeat for table {} in the last 15 s.",
             printable(globals.table)));
-    else
-        print_workers(workers, info.now);
     if (!info.read_only_reason.empty())
         print_line(
             printable("Workers cannot send heartbeats while " + info.read_only_reason + "."));
@@ -135,7 +143,7 @@ void run_workers(const GlobalOptions& globals) {
 
 void add_workers(CLI::App& app, const GlobalOptions& globals) {
     auto* workers = app.add_subcommand(
-        "workers", "List the live worker processes, with their queues and running jobs");
+        "workers", "List the worker processes, with their queues and running jobs");
     workers->footer("Example:\n  rowq workers");
     workers->callback([&globals] { run_workers(globals); });
 }

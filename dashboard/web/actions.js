@@ -3,21 +3,25 @@ import { post, url } from './api.js';
 import { button, facts, queueName } from './components.js';
 import { confirm, toast } from './dialogs.js';
 import { h } from './dom.js';
-import { plural } from './format.js';
+import { number, plural } from './format.js';
 import { navigate, reload } from './navigation.js';
+import { chooseVariants } from './variants.js';
 
 export const queuedStates = ['due', 'deferred', 'scheduled', 'retrying', 'waiting'];
 
 const pendingButtons = new WeakSet();
 
-// Runs `action` once at a time, reports its failure and then reloads the page's data.
+// Runs `action` once at a time, reports its failure and then reloads the page's data. The action
+// gets a function that says whether the user has left the page since.
 export function actionButton(info, label, action, options) {
-    const onclick = async ({ currentTarget }) => {
-        if (pendingButtons.has(currentTarget)) return;
+    const onclick = async ({ currentTarget, detail: clicks }) => {
+        // By the second click of a double click, the button may do the opposite.
+        if (pendingButtons.has(currentTarget) || clicks > 1) return;
+        const page = location.href;
         pendingButtons.add(currentTarget);
         currentTarget.setAttribute('aria-busy', 'true');
         try {
-            await action();
+            await action(() => location.href !== page);
         } catch (error) {
             toast(error.message, 'bad');
         }
@@ -50,6 +54,12 @@ export function pauseButton(info, queue, isPaused) {
         });
 }
 
+// Repeating a push whose reply was lost would make a second job.
+const push = (path, body) => post(path, body).catch((error) => {
+    if (!['unreachable', 'unavailable'].includes(error.code)) throw error;
+    throw new Error(`The job may have been pushed, so look for it before you try again. ${error.message}`);
+});
+
 /** Pauses or resumes a schedule, and enqueues its job at once. */
 export function scheduleButtons(info, { name, paused }) {
     const verb = paused ? 'Resume' : 'Pause';
@@ -60,7 +70,7 @@ export function scheduleButtons(info, { name, paused }) {
     const run = async () => {
         const content = [facts([['schedule', name]]), h('p', 'Its next run stays as it is.')];
         if (!(await confirm('Enqueue a job now?', content, 'Run now', 'primary'))) return;
-        await post('schedule/run', { name });
+        await push('schedule/run', { name });
         toast(`Enqueued a job for schedule ${name}.`);
     };
     return [
@@ -103,8 +113,9 @@ export function removeFromGroupButton(info, id, { job_group: group, result }) {
 }
 
 export function redriveFromStepButton(info, { id, state }, { name: step, state: stepState }) {
-    const action = async () => {
+    const action = async (hasLeftPage) => {
         const { count } = await post('job/redrive-from-step', { id, step, dry_run: true });
+        if (hasLeftPage()) return;
         const content = [
             facts([['id', h('span.mono', id)], ['step', h('span.name', step)]]),
             h('p', `The job forgets ${plural(count, 'step')}: this one, and all that come `,
@@ -140,7 +151,7 @@ export function pushAgainButton(info, id) {
             h('p', 'A new job with the same payload does the work once more.'),
         ];
         if (!(await confirm('Push this job again?', content, 'Push new job', 'primary'))) return;
-        const pushed = await post('job/push-again', { id });
+        const pushed = await push('job/push-again', { id });
         if (pushed.outcome !== 'duplicate') toast(`Pushed job ${pushed.id}.`);
         else toast(`Nothing was pushed, because job ${pushed.id} has the unique key.`, 'warning');
         navigate(url('job', { id: pushed.id }));
@@ -169,24 +180,61 @@ const operations = {
 
 const nothingChanged = 'No job was changed. Jobs that are running or locked are skipped.';
 
+// Even this many ids of the greatest length fit into a request.
+const idsPerRequest = 500;
+
+// Changes those of the jobs that still match the filter.
+async function changeJobs({ past, path }, filter, ids) {
+    let count = 0;
+    try {
+        for (let at = 0; at < ids.length; at += idsPerRequest) {
+            if (at > 0) toast(`${past} ${number(count)} of ${plural(ids.length, 'job')}…`, 'neutral');
+            const some = { ...filter, ids: ids.slice(at, at + idsPerRequest) };
+            count += (await post(`jobs/${path}`, { filter: some })).count;
+        }
+    } catch (error) {
+        throw new Error(`${past} at least ${plural(count, 'job')}, and then failed. ${error.message}`);
+    }
+    toast(`${past} ${plural(count, 'job')}.`);
+}
+
+// What is typed into the search field is not part of the filter before it is submitted.
+function submitsTypedSearch(filter) {
+    const field = document.querySelector('main [type=search]');
+    if (!field || filter.ids || field.value.trim() === (filter.search ?? '').trim()) return false;
+    field.form.requestSubmit();
+    toast('The list now shows your search. Check it, and choose the action again.', 'warning');
+    return true;
+}
+
 /**
- * Counts the matching jobs with a dry run, asks, and then changes at most that many. The question
- * shows the fields of `details` and `filter`.
+ * Lists the matching jobs with a dry run, asks, and then changes only those. The question shows the
+ * fields of `details` and `filter`.
  */
-export function bulkButton(info, operation, filter, label, name, details = {}) {
+export function bulkButton(info, operation, given, label, name, details = {}) {
     const { verb, past, effect, kind, path = operation } = operations[operation];
-    const action = async () => {
-        const { count: limit } = await post(`jobs/${path}`, { filter, dry_run: true });
-        if (limit === 0) return toast(nothingChanged, 'warning');
-        const conditions = Object.entries({ ...details, ...filter })
+    const action = async (hasLeftPage) => {
+        if (submitsTypedSearch(given)) return;
+        const choice = given.fingerprint ? await chooseVariants(given, hasLeftPage) : {};
+        if (!choice) return;
+        const filter = { ...given, fingerprint: choice.fingerprint ?? null };
+        const { count, ids } = await post(`jobs/${path}`, { filter, dry_run: true });
+        if (hasLeftPage()) return;
+        if (ids.length === 0) return toast(nothingChanged, 'warning');
+        const conditions = Object.entries({ ...details, ...(choice.messages && { error: choice.messages }), ...given })
             .filter(([, value]) => value !== null)
             .map(([field, value]) =>
                 [field, h('span.mono.clamp', [value].flat().join(', ') || '(none)')]);
-        const question = `${verb} ${plural(limit, 'job')}`;
-        const content = [facts(conditions), h('p', effect)];
-        if (!(await confirm(`${question}?`, content, question, kind))) return;
-        const { count } = await post(`jobs/${path}`, { filter, limit });
-        toast(`${past} ${plural(count, 'job')}.`);
+        const question = `${verb} ${plural(ids.length, 'job')}`;
+        const content = [
+            facts(conditions),
+            count > ids.length &&
+                h('p', `They are the first of ${number(count)}. Repeat the action for the others.`),
+            h('p', effect),
+        ];
+        if (await confirm(`${question}?`, content, question, kind)) {
+            await changeJobs({ past, path }, filter, ids);
+        }
     };
     return actionButton(info, label, action, { name, kind: kind === 'danger' ? kind : undefined });
 }

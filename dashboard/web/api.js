@@ -1,4 +1,5 @@
 // The client of the JSON API, which api/openapi.json describes.
+import { currentToken, forgetToken } from './token.js';
 
 /** `code` is the API's error code, or 'unreachable' if rowq ui did not answer. */
 export class ApiError extends Error {
@@ -26,18 +27,21 @@ export function url(path, parameters = {}) {
     return given.length > 0 ? `${path}?${new URLSearchParams(given)}` : path;
 }
 
-async function request(path, options) {
+async function request(path, options = {}) {
+    const token = currentToken();
+    const headers = { ...options.headers, ...(token && { Authorization: `Bearer ${token}` }) };
     // Unlike the document's URL, this base never holds a password, which fetch() would refuse.
     const base = location.origin + location.pathname;
     let response;
     let body;
     try {
-        response = await fetch(new URL(`api/${path}`, base), options);
+        response = await fetch(new URL(`api/${path}`, base), { ...options, headers });
         body = await response.json();
     } catch {
         const status = response ? ` The response had status ${response.status}.` : '';
         throw new ApiError('unreachable', `Check that rowq ui is still running.${status}`);
     }
+    if (response.status === 401 && forgetToken(token)) return request(path, options);
     if (!response.ok) throw new ApiError(body.code, body.message);
     return body;
 }

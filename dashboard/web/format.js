@@ -28,6 +28,17 @@ export function duration(seconds) {
     return `${number(value < 10 ? value : Math.round(value))} ${unit}`;
 }
 
+/** Returns "10 h 29 min", for a time that someone has chosen. */
+export function exactDuration(seconds) {
+    let rest = Math.round(seconds * 1000);
+    const units = [['d', 86_400_000], ['h', 3_600_000], ['min', 60_000], ['s', 1000], ['ms', 1]];
+    return units.flatMap(([unit, size]) => {
+        const count = Math.floor(rest / size);
+        rest %= size;
+        return count > 0 ? `${count} ${unit}` : [];
+    }).join(' ');
+}
+
 /** Like duration(), for a time that was measured and so cannot be zero. */
 export const elapsed = (seconds) => (seconds < 0.001 ? '< 1 ms' : duration(seconds));
 

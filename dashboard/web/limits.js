@@ -1,8 +1,8 @@
 // Shows concurrency and rate limits, and has the dialog that sets one.
 import { actionButton } from './actions.js';
-import { post } from './api.js';
+import { get, post } from './api.js';
 import { badge, facts, none, queueLink, queueName, table } from './components.js';
-import { confirm, toast } from './dialogs.js';
+import { confirm, showForm, toast } from './dialogs.js';
 import { h } from './dom.js';
 import { number, plural } from './format.js';
 
@@ -10,32 +10,47 @@ const subjectOf = (limit, info) =>
     `${limit.per_partition_key ? 'each key of ' : ''}${queueName(limit.queue, info)}`;
 
 // The queue and scope of an existing limit cannot be changed.
-async function editLimit(info, limit, isNew) {
+async function editLimit(info, limit, isNew, hasLeftPage) {
+    const { limits } = await get('limits', {}, true);
+    if (hasLeftPage()) return;
     const input = (label, attributes) => h('input', { 'aria-label': label, ...attributes });
-    const integer = (label, value, placeholder) =>
-        input(label, { type: 'number', min: 1, value, placeholder });
-    const queue = input('Queue', { value: limit.queue, disabled: !isNew });
+    const integer = (label, placeholder) => input(label, { type: 'number', min: 1, placeholder });
+    const queue = input('Queue', { value: limit.queue, disabled: !isNew, required: isNew });
     const perKey = input('Per key', { type: 'checkbox', checked: limit.per_partition_key, disabled: !isNew });
-    const concurrency = integer('Concurrency', limit.concurrency, 'none');
-    const rate = input('Rate', { value: limit.rate, placeholder: 'none, or as in 100/s' });
-    const burst = integer('Burst', limit.burst, '0.1 s of the rate');
+    const fields = {
+        concurrency: integer('Concurrency', 'none'),
+        rate: input('Rate', { placeholder: 'none, or as in 100/s' }),
+        burst: integer('Burst', '0.1 s of the rate'),
+    };
+    const name = () => (queue.value === limit.queue ? limit.queue : queue.value.trim());
+    // Saving replaces the whole limit. A default value shows only in a field that the user has not edited.
+    const showPresentValues = () => {
+        const present =
+            limits.find((one) => one.queue === name() && one.per_partition_key === perKey.checked);
+        for (const [key, field] of Object.entries(fields)) field.defaultValue = present?.[key] ?? '';
+    };
+    for (const field of [queue, perKey]) field.addEventListener('input', showPresentValues);
+    showPresentValues();
     const form = facts([
         ['Queue', info.has_queues && queue],
         ['Per key', perKey],
-        ['Concurrency', concurrency],
-        ['Rate', rate],
-        ['Burst', burst],
+        ['Concurrency', fields.concurrency],
+        ['Rate', fields.rate],
+        ['Burst', fields.burst],
     ]);
-    if (!(await confirm('Set a limit', form, 'Set limit', 'primary'))) return;
     const integerOf = ({ value }) => (value === '' ? null : Number(value));
-    const changed = await post('limit/set', {
-        queue: queue.value,
-        per_partition_key: perKey.checked,
-        concurrency: integerOf(concurrency),
-        rate: rate.value.trim() || null,
-        burst: integerOf(burst),
+    await showForm('Set a limit', form, 'Set limit', async () => {
+        const changed = await post('limit/set', {
+            queue: name(),
+            per_partition_key: perKey.checked,
+            concurrency: integerOf(fields.concurrency),
+            rate: fields.rate.value.trim() || null,
+            burst: integerOf(fields.burst),
+        }).catch((error) => {
+            throw new Error(error.message.replace(/^body\./, 'The '));
+        });
+        toast(`Limited ${subjectOf(changed, info)}. Workers follow within 2 s.`);
     });
-    toast(`Limited ${subjectOf(changed, info)}. Workers follow within 2 s.`);
 }
 
 async function deleteLimit(info, limit) {
@@ -48,7 +63,7 @@ async function deleteLimit(info, limit) {
 /** `queue` is the name to suggest, or null. */
 export const addLimitButton = (info, queue) =>
     info.has_control_tables &&
-    actionButton(info, 'Set a limit', () => editLimit(info, { queue }, true));
+    actionButton(info, 'Set a limit', (hasLeft) => editLimit(info, { queue }, true, hasLeft));
 
 function status({ per_partition_key: perKey, reached }) {
     if (reached === 0) return badge('not reached', 'neutral');
@@ -74,7 +89,7 @@ export function limitTable(limits, info) {
         cell: (limit) => (field in limit ? number(limit[field]) : none()),
     });
     const actions = (limit) => h('div.actions',
-        actionButton(info, 'Edit', () => editLimit(info, limit, false), {
+        actionButton(info, 'Edit', (hasLeft) => editLimit(info, limit, false, hasLeft), {
             name: `Edit the limit of ${subjectOf(limit, info)}`,
         }),
         actionButton(info, 'Delete', () => deleteLimit(info, limit), {

@@ -4,9 +4,11 @@
 // returns its content. The context has `query` (URLSearchParams), `info` (from api/info),
 // get(path, parameters), isCurrent() and stopPolling(). A page that exports `isLive = false` is not
 // polled, and one that exports `needsInfo = false` is shown even if the table cannot be described.
-// If a page exports open(), that is called when the user arrives from another page.
+// If a page exports reset(), that is called before each update that is no poll: after a navigation or
+// an action. Its open() is called when the user arrives from another page.
 import * as api from './api.js';
 import { badge, notice } from './components.js';
+import { setDialogTable } from './dialogs.js';
 import { h, patchChildren } from './dom.js';
 import { setDatabaseTime } from './format.js';
 import { listenForShortcuts } from './keyboard.js';
@@ -48,6 +50,7 @@ async function refreshInfo() {
     info = await api.get('info', {}, true);
     infoExpires = Date.now() + infoLifetime;
     setDatabaseTime(info.now);
+    setDialogTable(info.table);
     const database = info.database.replace(/[?&]mode=rw$/, ''); // rowq adds this option itself
     patchChildren(document.getElementById('source'),
         h('span', info.read_only && badge('read-only', 'neutral'), h('strong', info.table),
@@ -85,9 +88,11 @@ function showOutage(error, willRetry) {
         renderShown = () => [];
         show([]);
     }
+    dispatchEvent(new Event('outage'));
     const title = {
         unreachable: 'The dashboard server does not answer',
         unavailable: 'The database is unavailable',
+        unauthorized: 'Open the address that rowq ui has printed, with its token',
         unknown_table: 'There is no such table',
     }[error.code] ?? 'This page could not be loaded';
     patchChildren(outage, h('div', notice('bad', h('div',
@@ -101,12 +106,15 @@ function showOutage(error, willRetry) {
 async function update({ isPoll = false } = {}) {
     const thisUpdate = ++latestUpdate;
     const page = pages[currentPage()];
-    let failed = false;
+    let status = 'live';
     let repeats = page.isLive !== false;
     clearTimeout(pollTimer);
     showProgress();
     main.classList.toggle('loading', !isPoll);
-    if (!isPoll) infoExpires = 0;
+    if (!isPoll) {
+        infoExpires = 0;
+        page.reset?.();
+    }
     try {
         await setUpTableSwitcher();
         if (page.needsInfo === false) refreshInfo().catch(() => {});
@@ -120,7 +128,9 @@ async function update({ isPoll = false } = {}) {
         };
         const data = await page.load(context);
         if (thisUpdate !== latestUpdate) return;
-        if (!isPoll || !hasSelection()) {
+        if (isPoll && hasSelection()) {
+            status = 'held';
+        } else {
             renderShown = () => page.render(data, context);
             show(renderShown());
         }
@@ -128,14 +138,14 @@ async function update({ isPoll = false } = {}) {
     } catch (error) {
         if (thisUpdate !== latestUpdate) return;
         if (!(error instanceof api.ApiError)) console.error(error);
-        failed = true;
+        status = 'offline';
         repeats = !['invalid_request', 'unknown_table'].includes(error.code);
         infoExpires = 0;
         showOutage(error, repeats);
     }
     main.classList.remove('loading');
     showProgress();
-    showStatus(failed);
+    showStatus(status);
     if (repeats) pollTimer = setTimeout(poll, pollInterval);
 }
 
@@ -144,11 +154,16 @@ function poll() {
     else pollTimer = setTimeout(poll, pollInterval);
 }
 
-function showStatus(failed) {
-    const whileLive = failed ? ['Offline', 'bad'] : ['Live', 'good'];
-    const [label, tone] = isLive ? whileLive : ['Frozen', 'neutral'];
-    liveButton.textContent = label;
-    liveButton.dataset.tone = tone;
+const statuses = {
+    live: ['Live', 'good', 'Stop the live updates'],
+    held: ['Held', 'neutral', 'The page is not updated while text is selected'],
+    offline: ['Offline', 'bad', 'Stop the live updates'],
+    frozen: ['Frozen', 'neutral', 'Start the live updates'],
+};
+
+function showStatus(whileLive) {
+    [liveButton.textContent, liveButton.dataset.tone, liveButton.title] =
+        statuses[isLive ? whileLive : 'frozen'];
 }
 
 function openPage() {
@@ -162,7 +177,7 @@ function openPage() {
 
 liveButton.addEventListener('click', () => {
     isLive = !isLive;
-    showStatus(false);
+    showStatus('live');
     if (isLive) update();
 });
 document.getElementById('open-job').addEventListener('submit', (event) => {

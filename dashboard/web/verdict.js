@@ -1,37 +1,57 @@
-// The doctor's verdict at the top of the front page. The checks read catalogs and plans, so they run
-// only when the page opens and on request, and the rest of the page does not wait for them.
+// The doctor's verdict at the top of the front page. The checks read catalogs and plans, so they do
+// not run at each refresh, and the rest of the page does not wait for them.
 import * as api from './api.js';
 import { badge, button, queueLink } from './components.js';
 import { h } from './dom.js';
 import { duration, plural } from './format.js';
 import { currentPage, redraw } from './navigation.js';
 
-const maxProblems = 3;
+// The card always has room for these, so that a verdict moves nothing below it.
+const maxProblems = 2;
+const lifetime = 120_000;
 
 export const severityTones = { error: 'bad', warning: 'warning', info: 'neutral' };
 
-let latest = null; // {report, error, endedAt}, which are set when the checks have ended
+let latest = {}; // {report, error, endedAt}
+let running = null; // identifies the checks whose result is awaited
+let isCurrent = false;
+let expiry;
 
-export function forgetVerdict() {
-    latest = null;
+const redrawCard = () => currentPage() === '' && redraw();
+
+/** Marks the verdict as out of date. Its problems stay until the next one comes. */
+export function expireVerdict() {
+    clearTimeout(expiry);
+    running = null;
+    isCurrent = false;
 }
 
-/** Starts the checks, unless they have started since forgetVerdict(). */
+function expireAndShow() {
+    expireVerdict();
+    redrawCard();
+}
+addEventListener('outage', expireAndShow);
+
+/** Starts the checks, unless they are running or the verdict is current. */
 export async function requestVerdict() {
-    if (latest) return;
-    const run = (latest = {});
+    if (isCurrent || running) return;
+    const run = (running = {});
     try {
         run.report = await api.get('doctor', {}, true);
     } catch (error) {
         run.error = error;
     }
-    run.endedAt = Date.now();
-    if (currentPage() === '') redraw();
+    if (running !== run) return;
+    latest = { ...run, endedAt: Date.now() };
+    running = null;
+    isCurrent = true;
+    expiry = setTimeout(expireAndShow, lifetime);
+    redrawCard();
 }
 
 function checkAgain() {
-    if (!latest.endedAt) return;
-    forgetVerdict();
+    if (running) return;
+    expireVerdict();
     requestVerdict();
     redraw();
 }
@@ -45,18 +65,44 @@ export function summarize({ findings }) {
 }
 
 // A finding's message is general, and its evidence says where the problem is.
-function problemItem({ code, severity, message, evidence }, info) {
-    const place = evidence.find(({ name }) => ['queue', 'schedule', 'worker'].includes(name));
+const placeOf = ({ evidence }) =>
+    evidence.find(({ name }) => ['queue', 'schedule', 'worker'].includes(name));
+
+function problemItem(problem, info) {
+    const { code, severity, message } = problem;
+    const place = placeOf(problem);
     const name = place?.name === 'queue' ? queueLink(place.value, info) : place?.value;
     return h('li', badge(severity, severityTones[severity]),
-        h('span', info.hides_errors ? code : [place && h('b', name, ': '), message]));
+        info.hides_errors && code
+            ? h('span', code)
+            : h('span.one-line', { title: message }, place && h('b', name, ': '), message));
 }
 
-export function verdictCard(info) {
-    const { report, error, endedAt } = latest ?? {};
-    const { problems = [], headline, tone = 'neutral' } = report
-        ? summarize(report)
-        : { headline: error ? 'The doctor could not run' : 'Checking…' };
+// The rows are newer than the verdict, and the doctor waits a while before it warns of these.
+function problemsOfRows(queues, findings) {
+    const named = findings.filter(({ severity }) => severity !== 'info').map(placeOf);
+    const isNamed = (queue) => named.some((place) => place?.name === 'queue' && place.value === queue);
+    return queues
+        .filter(({ queue, due, paused, workers }) => due > 0 && (paused || workers === 0) && !isNamed(queue))
+        .map(({ queue, paused }) => ({
+            severity: 'warning',
+            message: `jobs are due, but the queue ${paused ? 'is paused' : 'has no worker'}`,
+            evidence: [{ name: 'queue', value: queue }],
+        }));
+}
+
+function verdictOf(queues) {
+    const findings = latest.report?.findings ?? [];
+    const verdict = summarize({ findings: [...findings, ...problemsOfRows(queues, findings)] });
+    if (verdict.problems.length > 0 || (isCurrent && latest.report)) return verdict;
+    const unknown = isCurrent ? 'The doctor could not run' : 'The last check is out of date';
+    return { problems: [], headline: running ? 'Checking…' : unknown, tone: 'neutral' };
+}
+
+/** `queues` are the rows that the page shows. */
+export function verdictCard(queues, info) {
+    const { report, error, endedAt } = latest;
+    const { problems, headline, tone } = verdictOf(queues);
     const seconds = Math.floor((Date.now() - endedAt) / 1000);
     const more = problems.length - maxProblems;
     return h('section.notice.verdict', { 'data-tone': tone, 'data-key': 'verdict' },
@@ -67,7 +113,7 @@ export function verdictCard(info) {
             h('div.links',
                 h('a', { href: api.url('doctor') }, more > 0 ? `Details and ${more} more` : 'Details'),
                 button('Check again', checkAgain, { kind: 'link' }))),
-        error && h('p.error-text', error.message),
-        problems.length > 0 &&
-            h('ul', problems.slice(0, maxProblems).map((one) => problemItem(one, info))));
+        h('ul',
+            error && h('li', h('span.error-text.one-line', error.message)),
+            problems.slice(0, maxProblems - (error ? 1 : 0)).map((one) => problemItem(one, info))));
 }

@@ -2,7 +2,8 @@
 # Reads the backlog while no worker runs. Needs rowq and curl on the PATH.
 set -euo pipefail
 rowq init --quiet
-rowq ui --read-only --listen 127.0.0.1:0 --metrics-listen 127.0.0.1:0 >ui.txt &
+(umask 077; od -An -tx1 -N16 /dev/urandom | tr -d " " >token)
+rowq ui --token-file token --read-only --listen 127.0.0.1:0 --metrics-listen 127.0.0.1:0 >ui.txt &
 trap 'kill $!' EXIT
 rowq push --quiet --queue mail ada@example.org
 has_backlog() {

@@ -64,7 +64,7 @@ struct JobFilter {
     /// Occurs in the payload or the last error, as it is or with JSON's escapes. Ignores the case of A to Z.
     std::optional<std::string> search = {};
     std::optional<std::string> kind = {}; ///< the exact kind; "" selects jobs without one
-    /// The jobs of this ErrorGroup. Without `state`, selects only dead and retrying jobs.
+    /// The jobs of this ErrorGroup or ErrorVariant, or of several, with commas between them. Without `state`, selects only dead and retrying jobs.
     std::optional<std::string> fingerprint = {};
     /// Lets Admin::delete_all(), cancel_all() and redrive() run although no condition is set.
     bool all = false;
@@ -107,6 +107,8 @@ struct BulkOptions {
     /// Called after each transaction with the number of jobs so far. An exception stops the action
     /// and propagates; the jobs that were changed stay changed.
     std::function<void(std::int64_t)> progress = {};
+    /// Called for each job that a dry run counts. Pass these ids in the filter to change no other job.
+    std::function<void(const Id&)> counted = {};
 };
 
 /// What Admin::cancel() or Admin::delete_job() did.
@@ -145,7 +147,9 @@ struct SkippedJob {
 struct EraseReport {
     std::vector<Id> erased = {};          ///< the jobs of which something was erased
     std::vector<SkippedJob> skipped = {}; ///< such as running jobs
-    std::vector<std::string> notes = {};  ///< what could not be searched, and why
+    /// What else has the text of a search and was left, such as a schedule, and how to remove it.
+    std::vector<std::string> remaining = {};
+    std::vector<std::string> notes = {}; ///< what could not be searched, and why
 };
 
 /// What a table's columns allow, and where it is.
@@ -267,6 +271,11 @@ public:
     /// Lists the live processes that subscribe to this table. Needs the control tables.
     /// @provisional
     [[nodiscard]] std::vector<WorkerInfo> workers() const;
+
+    /// Lists the last 50 processes whose heartbeats have ended within the past hour, although they have not
+    /// stopped in order. Needs the control tables.
+    /// @provisional
+    [[nodiscard]] std::vector<WorkerInfo> lost_workers() const;
 
     /// Stops all processes from starting jobs of a queue, within 2 s and until resume(). Running
     /// handlers finish, and prefetched jobs are released. Needs the control tables.
@@ -390,7 +399,7 @@ public:
         const std::optional<std::string>& to = {}) const;
 
     /// Brings jobs back from a dead letter, due now and at attempt 1. They keep their failure history
-    /// and their steps.
+    /// and their steps. If the table records errors, a job that has none stays.
     /// @param from The workers' Subscription::dead_letter(): a queue, or a table if there is no queue column.
     /// @param filter Narrows the jobs. It may name neither a state nor a queue.
     /// @param to The queue to move them to. Default: the one in each job's last failure; a job without one stays.

@@ -185,6 +185,14 @@ struct TableStats {
     bool has_pending_wakeups = false;
 };
 
+/// The jobs of an ErrorGroup whose messages differ only in ids, addresses and paths. Text is untrusted.
+/// @provisional
+struct ErrorVariant {
+    std::string fingerprint = {}; ///< selects these jobs as JobFilter::fingerprint
+    std::string summary = {};     ///< the error_summary() of one of them
+    std::int64_t jobs = 0;        ///< as exact as the counts of the group
+};
+
 /// Dead and retrying jobs of one kind whose last errors have the same cause. Text is untrusted.
 /// @provisional
 struct ErrorGroup {
@@ -198,6 +206,8 @@ struct ErrorGroup {
     std::optional<Timestamp> last_seen = {}; ///< the latest of them
     std::vector<std::string> queues = {};    ///< up to 10 of the queues that these jobs are in
     std::optional<Id> example = {};          ///< the job that failed last
+    /// The 20 most frequent, if the filter has a fingerprint. They show whether the group mixes several causes.
+    std::vector<ErrorVariant> variants = {};
 };
 
 /// What the workers of a queue did in one minute.

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import {
-    audit, checkLayout, openPage, rowq, run, startBrowser, startDashboard, startRowq, stopChildren,
-    writeFile,
+    audit, checkLayout, openPage, pageAt, rowq, run, startBrowser, startDashboard, startRowq,
+    stopChildren, writeFile,
 } from './support.js';
 
 const markup = '<img src=x onerror="window.injected=1"></td><script>window.injected=1</script>';
@@ -108,11 +108,12 @@ const scenarios = {
         const id = rowq(['push', '--queue', 'orphans', 'x']).trim();
         run('sqlite3', ['-cmd', '.timeout 60000', 'rowq.db',
             `UPDATE rowq_jobs SET retry_after = '2020-01-01 00:00:00.000000' WHERE id = ${id}`]);
-        await link('orphans').waitFor();
+        await verdict.getByText('orphans: jobs are due, but the queue has no worker').waitFor();
         await verdict.getByText(/checked \d+ s ago/).waitFor();
         assert.equal(checks(), 1);
         await button('Check again').click();
-        await verdict.getByRole('listitem').getByText('orphans').waitFor();
+        await verdict.getByRole('listitem').filter({ hasText: 'orphans', hasNotText: 'has no worker' })
+            .waitFor();
         assert.equal(checks(), 2);
         page.off('request', record);
         rowq(['delete', id]);
@@ -347,7 +348,7 @@ const scenarios = {
     },
 
     async 'redacted values appear on no page'() {
-        await page.goto(`${await startDashboard(['--redact', 'email'])}errors?queue=shop`);
+        await page.goto(pageAt(await startDashboard(['--redact', 'email']), 'errors?queue=shop'));
         const check = async (name, text) => {
             await see(text);
             assert.doesNotMatch(await page.content(), /example\.org/);
@@ -389,7 +390,7 @@ const scenarios = {
         startRowq(['work', ...db, '--workers', '2', '--grace', '0s', '--exec', 'sh flow.sh']);
         const node = (name) => page.locator('a.node', { hasText: name });
         const tour = async (options, check) => {
-            await page.goto(`${await startDashboard([...db, ...options])}job?id=4`);
+            await page.goto(pageAt(await startDashboard([...db, ...options]), 'job?id=4'));
             await check('progress', '40%');
             await node(/job 3\s*waiting/).click();
             await check('steps', 'times out in 3 d');
@@ -400,9 +401,11 @@ const scenarios = {
             await see(text);
             assert.doesNotMatch(await page.content(), /example\.org/);
         });
-        const trusting = await startDashboard([...db, '--redact', 'email', '--show-errors']);
+        const trusting = await startDashboard([...db, '--redact', 'email', '--show-errors'],
+            { ROWQ_UI_TOKEN: token });
         for (const path of ['job?id=4', 'workers', 'job/workflow?id=1']) {
             const response = await page.request.get(`${trusting}api/${path}`);
+            assert.ok(response.ok());
             assert.doesNotMatch(await response.text(), /owner|video/);
         }
         await tour([], async (name, text) => {
@@ -424,7 +427,7 @@ const scenarios = {
         await node('job 6').click();
         await see('its parent, job group import, is cancelled');
 
-        const dashboard = await startDashboard(db);
+        const dashboard = await startDashboard(db, { ROWQ_UI_TOKEN: token });
         await page.goto(`${dashboard}job?id=5`);
         await button('Redrive from here: fetch').waitFor();
         await audit(page, 'workflow-repairs');
@@ -499,7 +502,8 @@ const scenarios = {
         }
         const config = writeFile('tenants.toml', ['acme_jobs', 'globex_jobs', 'missing_jobs']
             .map((table) => `[[route]]\nname = "${table}"\ntable = "${table}"\n`).join(''));
-        const start = await startDashboard([...db, '--config', config, '--path-prefix', '/ops']);
+        const start = await startDashboard([...db, '--config', config, '--path-prefix', '/ops'],
+            { ROWQ_UI_TOKEN: token });
         const switcher = page.getByRole('combobox', { name: 'Table' });
         const choose = async (table) => {
             await switcher.selectOption(table);
@@ -538,7 +542,7 @@ const scenarios = {
         await page.reload();
         await see('for globex_jobs');
 
-        const otherTab = await openPage(browser);
+        const otherTab = await openPage(browser, { username: 'anyone', password: token });
         await otherTab.goto(`${start}job?id=1&table=acme_jobs`);
         await otherTab.getByText('for acme_jobs').first().waitFor();
         await button('Delete').click();

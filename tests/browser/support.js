@@ -32,24 +32,38 @@ export function writeFile(name, text) {
 export const rowq = (args, input) => run(process.env.ROWQ, args, input);
 
 /** Starts rowq in the background. It ends with the tests. */
-export function startRowq(args, env = {}) {
-    const child = spawn(process.env.ROWQ, args, {
+export const startRowq = (args, env) => start(process.env.ROWQ, args, env);
+
+function startOnTerminal(args) {
+    const words = [process.env.ROWQ, ...args].map((word) => `'${word.replaceAll("'", "'\\''")}'`);
+    return start('script', ['--quiet', '--command', `exec ${words.join(' ')} 2>/dev/null`, '/dev/null']);
+}
+
+function start(program, args, env = {}) {
+    const child = spawn(program, args, {
         cwd: folder,
         env: { ...environment, ...env },
-        stdio: ['ignore', 'pipe', 'ignore'],
+        stdio: ['pipe', 'pipe', 'ignore'],
     });
     children.push(child);
     return child;
 }
 
-/** Starts rowq ui and returns its URL. */
+/**
+ * Starts rowq ui and returns its URL. Without a token in `env`, it runs on a terminal, so the URL ends
+ * with the token that it has made.
+ */
 export async function startDashboard(args, env) {
-    const child = startRowq(['ui', '--listen', '127.0.0.1:0', '--json', ...args], env);
+    const command = ['ui', '--listen', '127.0.0.1:0', '--json', ...args];
+    const child = env ? startRowq(command, env) : startOnTerminal(command);
     const lines = createInterface(child.stdout);
     const [line] = await Promise.race([once(lines, 'line'), once(lines, 'close')]);
     assert.ok(line, `rowq ui ${args.join(' ')} did not start`);
     return JSON.parse(line).url;
 }
+
+/** Returns the URL of a page of the dashboard at `home`. */
+export const pageAt = (home, path) => home.replace(/(#.*)?$/, (fragment) => path + fragment);
 
 export function stopChildren() {
     for (const child of children) child.kill('SIGTERM');

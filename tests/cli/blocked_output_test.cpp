@@ -95,7 +95,8 @@ TEST_P(BlockedOutput, json_events) {
 }
 
 TEST_P(BlockedOutput, dashboard) {
-    expect_graceful_stop(*start("exec rowq ui --listen 127.0.0.1:0 &>full"));
+    expect_graceful_stop(
+        *start("ROWQ_UI_TOKEN=0123456789abcdef exec rowq ui --listen 127.0.0.1:0 &>full"));
 }
 
 TEST_P(BlockedOutput, bench) {

@@ -49,6 +49,51 @@ TEST_P(DeadJobs, are_grouped_by_a_cause_that_is_deep_in_long_output) {
     EXPECT_EQ(run("rowq delete --fingerprint 12").status, 2);
 }
 
+TEST_P(DeadJobs, of_a_group_with_several_messages_are_chosen_by_message) {
+    output(R"(printf "StripeError: '%s' for cus_00%s\n" card_declined 1001 rate_limit 1002 \
+        card_declined 1003 expired 1004 | rowq push --lines)");
+    output(work("--drain --max-attempts 1 --exec 'cat >&2; exit 1' 2>log"));
+    const auto group = object("rowq errors").value("fingerprint", "");
+    for (const std::string command : {"delete", "redrive"}) {
+        const auto refused = run("rowq " + command + " --fingerprint " + group);
+        EXPECT_EQ(refused.status, 2);
+        EXPECT_NE(refused.err.find("2  StripeError: 'card_declined'"), std::string::npos);
+        EXPECT_NE(refused.err.find("1  StripeError: 'rate_limit'"), std::string::npos);
+    }
+    std::string chosen;
+    const auto variants = object("rowq errors --fingerprint " + group).at("variants");
+    for (const auto& variant : variants) {
+        if (variant.value("summary", "").find("rate_limit") == std::string::npos)
+            chosen += (chosen.empty() ? "" : ",") + variant.value("fingerprint", "");
+    }
+    EXPECT_EQ(output("rowq delete --dry-run --all --fingerprint " + group), "4 would be deleted\n");
+    EXPECT_EQ(output("rowq delete --fingerprint " + chosen), "3 deleted\n");
+    EXPECT_EQ(listed("rowq ls"), "2:dead:1 ");
+}
+
+TEST_P(DeadJobs, with_long_codes_are_variants_too) {
+    output("printf 'TwilioError: %s\\n' 21211 20429 21211 | rowq push --lines");
+    output(work("--drain --max-attempts 1 --exec 'cat >&2; exit 1' 2>log"));
+    const auto group = object("rowq errors").value("fingerprint", "");
+    const auto first = object("rowq errors --fingerprint " + group).at("variants").at(0);
+    EXPECT_EQ(output("rowq delete --fingerprint " + first.value("fingerprint", "")), "2 deleted\n");
+}
+
+TEST_P(DeadJobs, are_not_erased_in_silence_while_a_copy_of_the_text_remains) {
+    output("rowq push ada@example.org; rowq push bob; rowq push --result carl; rowq push dora");
+    output(work(R"(--drain --max-attempts 1 --exec 'case $ROWQ_ID in
+        2) rowq step friend -- echo ADA@example.org >/dev/null; exit 1 ;;
+        3) echo ada@example.org ;; *) exit 1 ;; esac' 2>log)"));
+    output("rowq signal 4 friend ada@example.org; rowq event joined:ada@example.org;"
+           "rowq schedule add greeting --every 1h ada@example.org");
+    const auto ended = run("rowq erase --search ada@example.org");
+    EXPECT_EQ(ended.status, 1);
+    for (const char* line :
+         {"job 1 erased", "job 2 skipped", "job 3 skipped", "job 4 skipped",
+          "event joined:ada@example.org", "schedule greeting"})
+        EXPECT_NE(ended.out.find(line), std::string::npos) << line << " in " << ended.out;
+}
+
 TEST_P(DeadJobs, are_listed_shown_and_redriven_without_options) {
     output("rowq push --queue mail x");
     const auto ended = run(work(

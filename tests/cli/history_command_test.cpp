@@ -74,7 +74,8 @@ TEST_P(CommandLogs, erase_reports_each_job_and_fails_if_it_skips_one) {
     expect_text(
         "rowq erase --search ada --dry-run", "job 1 would be erased\njob 2 would be skipped");
     expect_text(
-        "rowq erase --search ada --json", R"("erased":[1],"notes":[],"skipped":[{"id":2,)", 1);
+        "rowq erase --search ada --json",
+        R"("erased":[1],"notes":[],"remaining":[],"skipped":[{"id":2,)", 1);
     expect_text("rowq erase 1 2", "job 2 erased\n");
     expect_text("rowq erase --search ada", "no job matches");
 }

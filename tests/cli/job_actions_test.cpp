@@ -87,7 +87,8 @@ TEST_P(JobActions, dead_letters_need_no_destination) {
         0);
     expect(R"(rowq stats --json | grep -c '"due":2')", 0, "1\n");
     expect("rowq delete --older-than 0s --state dead", 0, "0 deleted\n");
-    expect("rowq redrive --from failed", 0, "1 moved\n", "--to");
+    expect("rowq redrive --from failed", 0, "1 moved\n");
+    expect("rowq redrive --from failed --to mail", 0, "0 moved\n", "only jobs that have failed");
     expect(ids_of("--queue mail"), 0, "1\n");
     expect(ids_of("--queue failed"), 0, "2\n");
 }

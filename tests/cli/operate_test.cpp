@@ -24,6 +24,21 @@ protected:
 };
 ROWQ_CASES(Operate, cases_of(ClaimStrategy::row_lock));
 
+TEST_P(Operate, lists_a_killed_worker_as_lost_but_not_one_that_has_stopped) {
+    ASSERT_EQ(run("rowq work --queue stopped --drain --exec true").status, 0);
+    const auto worker = start("exec rowq work --queue killed --exec true");
+    ASSERT_TRUE(eventually_prints("rowq workers", "killed"));
+    worker->signal(SIGKILL);
+    static_cast<void>(worker->wait());
+    session().run("UPDATE rowq_workers SET heartbeat_ms = heartbeat_ms - 1800000");
+    ASSERT_EQ(run("rowq work --queue stopped --drain --exec true").status, 0);
+    const auto listed = run("rowq workers").out;
+    EXPECT_NE(listed.find("killed  lost"), std::string::npos) << listed;
+    EXPECT_EQ(listed.find("stopped"), std::string::npos) << listed;
+    session().run("UPDATE rowq_workers SET heartbeat_ms = heartbeat_ms - 1900000");
+    EXPECT_EQ(run("rowq workers").out.find("lost"), std::string::npos);
+}
+
 TEST_P(Operate, pauses_explains_and_resumes_a_queue) {
     EXPECT_TRUE(eventually_prints("rowq workers", "No process has sent a heartbeat"));
     EXPECT_EQ(run("rowq workers --json").out, "");

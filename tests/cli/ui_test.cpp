@@ -20,7 +20,9 @@ protected:
 
     void serve(const std::string& options = "", const std::string& variables = "") {
         folder.write("url", "");
-        ui = start(variables + " exec rowq ui --listen 127.0.0.1:0 --json " + options + " >url");
+        ui = start(
+            "ROWQ_UI_TOKEN=" + token + " " + variables +
+            " exec rowq ui --listen 127.0.0.1:0 --json " + options + " >url");
         ASSERT_TRUE(eventually_says("url", 1));
         port = port_of("url");
     }
@@ -47,8 +49,10 @@ protected:
     [[nodiscard]] HttpReply send(
         const std::string& request, const std::string& headers = "", const std::string& body = "",
         const std::string& host = "localhost:1") const {
+        const bool adds_token = !token.empty() && headers.find("Authorization") == headers.npos;
         return http_round_trip(
             port, request + " HTTP/1.1\r\nHost: " + host + "\r\n" + headers +
+                      (adds_token ? "Authorization: Bearer " + token + "\r\n" : "") +
                       "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body);
     }
 
@@ -61,6 +65,7 @@ protected:
     }
 
     const std::string json_type = "Content-Type: application/json\r\n";
+    std::string token = "0123456789abcdef"; // that requests send
     std::unique_ptr<Program> ui;
     std::uint16_t port = 0;
     Json document;
@@ -401,13 +406,14 @@ TEST_P(UiAccess, other_sites_can_neither_read_nor_write) {
 
 TEST_P(UiAccess, a_token_protects_everything) {
     for (const std::string command :
-         {"rowq ui --listen :0", "rowq ui --listen '[::]:0'", "ROWQ_UI_TOKEN= rowq ui",
+         {"rowq ui", "rowq ui --listen :0", "rowq ui --listen '[::]:0'", "ROWQ_UI_TOKEN= rowq ui",
           "ROWQ_UI_TOKEN=short rowq ui", "rowq ui --token-file missing"}) {
         const auto ended = run(command);
         EXPECT_EQ(ended.status, 2) << command;
         EXPECT_NE(ended.err.find("token"), std::string::npos) << ended.err;
     }
     folder.write("token", "0123456789:abcdef\n");
+    token.clear();
     for (const bool from_file : {true, false}) {
         serve(from_file ? "--token-file token" : "", from_file ? "" : "ROWQ_UI_TOKEN=$(<token)");
         const auto status = [&](const std::string& credential) {
@@ -435,9 +441,9 @@ TEST_P(UiAccess, read_only_refuses_every_change) {
 
 TEST_P(UiAccess, serves_below_a_path_prefix) {
     for (const auto* options : {"--path-prefix ops", "--path-prefix //evil", "--listen 80"})
-        EXPECT_EQ(run(std::string("rowq ui ") + options).status, 2) << options;
+        EXPECT_EQ(run("ROWQ_UI_TOKEN=" + token + " rowq ui " + options).status, 2) << options;
     for (const auto* options : {"--table missing", "--db sqlite:missing.db", "--db nonsense"})
-        EXPECT_EQ(run(std::string("rowq ui ") + options).status, 1) << options;
+        EXPECT_EQ(run("ROWQ_UI_TOKEN=" + token + " rowq ui " + options).status, 1) << options;
     serve("--path-prefix /ops/rowq/");
     EXPECT_EQ(send("GET /ops/rowq").header("Location"), "/ops/rowq/");
     for (const std::string path : {"", "job?id=1", "assets/chart.min.js", "api/info"})
@@ -461,12 +467,12 @@ TEST_P(UiAccess, survives_deep_json_and_extreme_counters) {
 
 TEST_P(Ui, serves_the_backlog_without_a_worker_or_the_token) {
     shell("rowq push x");
-    serve("--metrics-listen 127.0.0.1:0", "ROWQ_UI_TOKEN=0123456789abcdef");
+    serve("--metrics-listen 127.0.0.1:0");
     EXPECT_EQ(scrape("GET /healthz").status, 200);
     EXPECT_EQ(scrape("POST /metrics").status, 405);
     for (const std::string path : {"/", "/api/jobs", "/assets/main.js", "/metrics?table=other"})
         EXPECT_EQ(scrape("GET " + path).status, 404) << path;
-    EXPECT_EQ(send("GET /api/jobs").status, 401);
+    EXPECT_EQ(send("GET /api/jobs", "Authorization: none\r\n").status, 401);
     std::string text;
     EXPECT_TRUE(eventually([&] {
         text = scrape("GET /metrics").body;
@@ -573,9 +579,9 @@ TEST_P(UiAccess, access_and_redaction_hold_for_every_table) {
     get(next + "&table=rowq_jobs", 400);
     post("/pause?table=b", "{}", 403);
 
-    serve("--config rowq.toml", "ROWQ_UI_TOKEN=0123456789abcdef");
+    serve("--config rowq.toml");
     for (const std::string target : {"/api/tables", "/api/info?table=x", "/?table=x"})
-        EXPECT_EQ(send("GET " + target).status, 401) << target;
+        EXPECT_EQ(send("GET " + target, "Authorization: none\r\n").status, 401) << target;
 }
 
 using UiSchemas = Ui;

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from support import ROWQ, code_blocks, run
 
+ON_A_TERMINAL = "script --quiet --command 'exec rowq ui' /dev/null </dev/null &"
 # Stands for the reader who opens the dashboard. It also lets the worker start.
 VISIT = """
 until python3 -c 'import urllib.request as r; r.urlopen("http://127.0.0.1:8642/")' 2>/dev/null &&
@@ -19,7 +20,7 @@ class Tutorial(unittest.TestCase):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "rowq").symlink_to(ROWQ)
         script = "".join(code_blocks(page, "sh"))
-        script = script.replace("rowq ui &", "rowq ui &" + VISIT)
+        script = script.replace("rowq ui &", ON_A_TERMINAL + VISIT)
         environment = {**os.environ, "PATH": f"{folder}:{os.environ['PATH']}", "TMPDIR": folder,
                        "no_proxy": "127.0.0.1"}
         # timeout signals its whole process group, so that no worker outlives a failed test.

@@ -95,7 +95,7 @@ def rows(record):
         "rowq_history_settings": 0,
         "rowq_maintenance_leases": 15,  # for each sort of process, and some that have expired
         # A killed process leaves its heartbeat for a while, but not one for each deploy.
-        "rowq_workers": PROCESSES + min(kills, 8),
+        "rowq_workers": PROCESSES + kills,
         # Two limits for each of four tenants, and one for all.
         "rowq_limit_usage": 2 * 4 + 1,
         # Six queues, for a day.

@@ -13,9 +13,21 @@ const states = [['dead', 'Dead'], ['retrying', 'Retrying']];
 
 const filterOf = (query) => ({ state: query.get('state') || null, queue: query.get('queue') });
 
-export async function load({ get, query }) {
+// The groups that the page has shown since the user last did something, by fingerprint. Live traffic
+// must not move a row under the pointer, so new groups come last, and empty ones stay.
+const shown = new Map();
+
+export const reset = () => shown.clear();
+
+function inShownOrder(groups) {
+    for (const [key, group] of shown) shown.set(key, { ...group, dead: 0, retrying: 0 });
+    for (const group of groups) shown.set(group.fingerprint, group);
+    return [...shown.values()];
+}
+
+export async function load({ get, query, isCurrent }) {
     const [errors, { queues }] = await Promise.all([get('errors', filterOf(query)), get('queues')]);
-    return { ...errors, queues };
+    return isCurrent() && { ...errors, error_groups: inShownOrder(errors.error_groups), queues };
 }
 
 function groupTable(groups, filter, info) {
@@ -53,7 +65,7 @@ function groupTable(groups, filter, info) {
             cell: (group) => [
                 group.retrying > 0 && action(group, 'retry', 'Retry', 'retrying'),
                 group.dead > 0 && action(group, 'redrive', 'Redrive', 'dead'),
-                action(group, 'delete', 'Delete'),
+                group.dead + group.retrying > 0 && action(group, 'delete', 'Delete'),
             ],
         },
     ]);

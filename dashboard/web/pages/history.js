@@ -29,7 +29,8 @@ function midnight(daysAgo) {
 // The form shows local times. The URL has UTC, so that a link means the same to everyone.
 function typedFilter({ job, kind }) {
     const typed = { job, kind: kind === '' ? '' : null }; // no field can say "without a kind"
-    for (const [name, value] of new FormData(document.querySelector('form.fields'))) {
+    for (const [name, text] of new FormData(document.querySelector('form.fields'))) {
+        const value = name === 'search' ? text.trim() : text;
         const isTime = name === 'since' || name === 'until';
         if (value) typed[name] = isTime ? new Date(value).toISOString() : value;
     }

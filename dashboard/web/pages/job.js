@@ -34,13 +34,20 @@ export async function load({ get, query }) {
 // Fixes and notes put commands in backticks. Stored text in them never has a backtick.
 const withCode = (text) => text.split('`').map((part, at) => (at % 2 ? h('code', part) : part));
 
+// The card of the runs has the job's whole error.
+const shortened = (job) => (fact) => {
+    const isOwnError = fact.name === 'error' && job.error_summary && fact.value.length > 200 &&
+        job.last_error?.includes(fact.value.slice(0, 100));
+    return isOwnError ? { ...fact, value: job.error_summary } : fact;
+};
+
 function explanationCard(job, { reasons, notes }, info) {
     const reasonItem = (reason) =>
         h('li', { 'data-key': `${reason.code} ${reason.blocking_job}` },
             h('p.message', info.hides_errors ? h('code', reason.code) : reason.message),
             reason.fix && h('p.fix', withCode(reason.fix)),
             reason.blocking_job && h('p', 'It depends on job ', jobLink(reason.blocking_job), '.'),
-            evidence(reason.evidence));
+            evidence(reason.evidence.map(shortened(job))));
     const isIdle = !['running', 'done'].includes(job.state);
     return card(isIdle ? 'Why is this job not running?' : 'Status',
         h('ul.entries', reasons.map(reasonItem)),

@@ -41,7 +41,7 @@ function filterBar(filter, stats, queues, info) {
     };
     const onsubmit = (event) => {
         event.preventDefault();
-        navigate(withFilter({ search: new FormData(event.target).get('search') || null }));
+        navigate(withFilter({ search: new FormData(event.target).get('search').trim() || null }));
     };
     const search = h('input', {
         type: 'search',

@@ -11,7 +11,7 @@ import { h } from '../dom.js';
 import { duration, elapsed, number, total } from '../format.js';
 import { addLimitButton, limitSummary, limitTable } from '../limits.js';
 import { truncationNote } from '../runs.js';
-import { forgetVerdict, requestVerdict, verdictCard } from '../verdict.js';
+import { expireVerdict, requestVerdict, verdictCard } from '../verdict.js';
 
 const periods = [['15 min', 15], ['1 h', 60], ['6 h', 360], ['24 h', 1440]];
 const defaultMinutes = 60;
@@ -24,8 +24,9 @@ const seenFigures = new Set();
 
 export function open() {
     seenFigures.clear();
-    forgetVerdict();
 }
+
+export const reset = expireVerdict;
 
 /** Returns the states that get a tile and a column, and whether the oldest due job's age does. */
 function shownFigures(queues, queue, info) {
@@ -223,7 +224,7 @@ export function render({ stats, queues, isDetailed, activity, limits, runs }, { 
             queue === null
                 ? pauseButton(info, null, stats.paused)
                 : h('a.button', { href: url('./') }, 'All queues')),
-        queue === null && verdictCard(info),
+        queue === null && verdictCard(queues, info),
         stats.paused && notice('warning', 'The whole table is paused. No worker starts a job.'),
         tiles(queues, queue, figures),
         queues.length > 0

@@ -6,7 +6,7 @@ import {
     time,
 } from '../components.js';
 import { h } from '../dom.js';
-import { duration, secondsSince } from '../format.js';
+import { exactDuration, localTime, secondsSince } from '../format.js';
 
 const overdueSeconds = 60;
 
@@ -19,16 +19,21 @@ export async function load({ get, query }) {
     }
 }
 
-function status({ paused, retired, declared, error, next_run: nextRun }) {
+function status({ paused, retired, declared, error, next_run: nextRun, failed_job: failed }) {
     if (paused) return badge('paused', 'warning');
     if (retired) return [badge('retired', 'warning'), h('div.note', 'no running process declares it')];
     if (error) return badge('failing', 'bad');
+    if (failed) {
+        const isDead = failed.state === 'dead';
+        return [badge('failing', isDead ? 'bad' : 'warning'),
+            h('div.note', `its last job ${isDead ? 'is dead' : 'has failed'}`)];
+    }
     if (secondsSince(nextRun) > overdueSeconds) return badge('overdue', 'warning');
     return [badge('active', 'good'), declared && h('div.note', 'while a process declares it')];
 }
 
 function timing({ cron, time_zone: zone, every_seconds: every }) {
-    if (every) return `every ${duration(every)}`;
+    if (every) return `every ${exactDuration(every)}`;
     return cron ? [h('span.mono', cron), h('div.note', zone)] : none();
 }
 
@@ -56,7 +61,8 @@ const scheduleTable = (schedules, info) =>
         { title: 'Status', cell: status },
         {
             title: 'Next run',
-            cell: ({ next_run: next, retired }) => (next && !retired ? time(next) : none()),
+            cell: ({ next_run: next, retired }) =>
+                (next && !retired ? [time(next), h('div.note', localTime(next))] : none()),
         },
         { title: 'Last run', cell: lastRun },
         !info.read_only && {

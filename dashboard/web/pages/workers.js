@@ -1,4 +1,4 @@
-// The live worker processes, one in each row.
+// The live and the lost worker processes, one in each row.
 import {
     badge, emptyState, jobLink, kindLink, needsControlTables, none, notice, pageHeader, queueLink,
     table, time,
@@ -28,6 +28,7 @@ function usageOf({ subscriptions }) {
 
 function status(process) {
     const { subscriptions, problems = [] } = process;
+    if (process.isLost) return badge('lost', 'bad');
     if (process.stopping) return badge('stopping', 'warning');
     if (process.unresponsive) return badge('unresponsive', 'bad');
     if (subscriptions.some(({ error }) => error) || problems.some(({ job }) => job))
@@ -89,7 +90,7 @@ const workerTable = (processes, info) =>
             cell: ({ subscriptions }) =>
                 h('div.links', subscriptions.map((one) => subscriptionItem(one, info))),
         },
-        { title: 'Busy', cell: (process) => usageBar(usageOf(process)) },
+        { title: 'Busy', cell: (process) => (process.isLost ? none() : usageBar(usageOf(process))) },
         { title: 'Heartbeat', cell: (process) => time(process.heartbeat_at) },
         { title: 'Running jobs', kind: 'list', cell: runningJobs },
     ]);
@@ -98,16 +99,19 @@ const totalText = (processes) =>
     `${plural(processes.length, 'process', 'processes')}, with ` +
     `${usageText(sumOf(processes.map(usageOf)))} workers busy`;
 
-export function render({ workers }, { info }) {
+export function render({ workers, lost }, { info }) {
     if (!workers) return [pageHeader('Workers'), needsControlTables('Heartbeats')];
     const skipped = workers.filter(({ error }) => error);
     return [
         pageHeader('Workers', workers.length > 0 && h('strong', totalText(workers))),
         skipped.length > 0 && notice('warning', h('span',
             skipped.map(({ name, error }) => `${name} is skipped: ${error}. `))),
-        workers.length > 0
-            ? workerTable(workers, info)
-            : emptyState('No live worker', 'No process has sent a heartbeat in the last 15 s. ',
+        workers.length === 0 &&
+            emptyState('No live worker', 'No process has sent a heartbeat in the last 15 s. ',
                 'Start one with ', h('code', 'rowq work --exec COMMAND'), '.'),
+        workers.length + lost.length > 0 &&
+            workerTable([...workers, ...lost.map((one) => ({ ...one, isLost: true }))], info),
+        lost.length > 0 && h('p.note', 'A lost process was killed, or cannot reach the database. ',
+            'It is listed for an hour.'),
     ];
 }

@@ -197,8 +197,14 @@ void SharedState::prune() const {
          db::make_call(sql_.prune_leases), db::make_call(sql_.prune_pauses)});
 }
 
-std::vector<WorkerInfo> SharedState::workers() {
-    const auto rows = read(db::make_call(sql_.select_workers));
+std::vector<WorkerInfo> SharedState::workers() { return read_workers(sql_.select_workers); }
+
+std::vector<WorkerInfo> SharedState::lost_workers() {
+    return read_workers(sql_.select_lost_workers);
+}
+
+std::vector<WorkerInfo> SharedState::read_workers(const db::Query& select) {
+    const auto rows = read(db::make_call(select));
     std::vector<WorkerInfo> found;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         auto& worker = found.emplace_back();

@@ -112,6 +112,7 @@ public:
     void prune() const; // deletes the rows of dead workers, and old counters, leases and pauses
 
     [[nodiscard]] std::vector<WorkerInfo> workers();
+    [[nodiscard]] std::vector<WorkerInfo> lost_workers();
     // The minutes from `since` on in which anything was counted.
     [[nodiscard]] std::map<Timestamp, Counters> counters(
         const std::optional<std::string>& queue, Timestamp since);
@@ -124,6 +125,7 @@ public:
     void write_transient(const std::vector<db::Call>& calls) const;
 
 private:
+    [[nodiscard]] std::vector<WorkerInfo> read_workers(const db::Query& select);
     using KnownPauses = LastKnown<std::string, Pause>; // by queue
 
     void update_pauses(const KnownPauses::Rows& rows, Directives& found);

@@ -653,6 +653,12 @@ std::vector<WorkerInfo> Admin::workers() const {
         .workers();
 }
 
+std::vector<WorkerInfo> Admin::lost_workers() const {
+    return admin::require_shared_state(
+               *source_->database(), source_->described(), "listing workers")
+        .lost_workers();
+}
+
 bool Admin::pause(const std::optional<std::string>& queue) const {
     return admin::pause(*source_->database(), source_->described(), queue);
 }

@@ -119,7 +119,10 @@ void BulkChange::change_table(const sql::JobView& view) {
         if (more) last.id = found.back();
         found = in_error_group(view, std::move(found));
         if (options_.dry_run) {
-            changed_ += std::min<std::int64_t>(std::ssize(found), remaining());
+            found.resize(
+                static_cast<std::size_t>(std::min<std::int64_t>(std::ssize(found), remaining())));
+            changed_ += std::ssize(found);
+            if (options_.counted) std::ranges::for_each(found, options_.counted);
             if (options_.progress) options_.progress(changed_);
         } else {
             change_listed(view, found);
@@ -189,7 +192,13 @@ std::int64_t BulkChange::change_batch(const sql::JobView& view, std::span<const 
     if (!options_.dry_run)
         return db::retry_on_conflict(database_, [&] { return transition.apply(ids); });
     std::size_t count = 0;
-    for (const auto& result : read_matching(transition, ids)) count += result.rows();
+    for (const auto& result : read_matching(transition, ids)) {
+        count += result.rows();
+        for (std::size_t i = 0; options_.counted && i < result.rows(); ++i) {
+            if (const auto id = query::decode_id(transition.statements.check, result.at(i, 0)))
+                options_.counted(*id);
+        }
+    }
     return static_cast<std::int64_t>(count);
 }
 

@@ -10,10 +10,13 @@
 #include "features/workflow/sql/waits.hpp"
 #include "features/workflow/sql/workflow_queries.hpp"
 #include "operations/admin/history.hpp"
+#include "operations/admin/remaining_copies.hpp"
 #include "operations/admin/workflows.hpp"
 #include "operations/sql/bulk_actions.hpp"
 
 #include <rowq/internal/text.hpp>
+
+#include <fmt/format.h>
 
 #include <map>
 #include <set>
@@ -152,9 +155,6 @@ public:
         else
             report_.notes.emplace_back(
                 "the control tables are missing or hidden from this user, so only the jobs' rows were searched");
-        if (!target_.table.has(Role::queue))
-            report_.notes.emplace_back(
-                "a dead-letter table is not searched: if the workers have one, describe it as a job table and erase there too");
     }
 
     // The rows come first, so that a job which finishes meanwhile is found in the history.
@@ -165,6 +165,8 @@ public:
         if (std::erase_if(left, [&](const Id& id) { return found_rows_.contains(id); }) > 0)
             query_.ids = std::move(left);
         if (traces_) erase_past_jobs();
+        if (traces_ && query_.search) list_remaining_copies();
+        if (!target_.table.has(Role::queue)) report_.notes.emplace_back(dead_letter_advice);
         report_.erased.assign(erased_.begin(), erased_.end());
         for (const auto& [id, reason] : skipped_) report_.skipped.push_back({id, reason});
         return std::move(report_);
@@ -172,6 +174,8 @@ public:
 
 private:
     static constexpr std::size_t jobs_per_transaction = 100;
+    static constexpr const char* dead_letter_advice =
+        "if the workers have a dead-letter table, describe it as a job table and erase there too";
 
     void check_query() const {
         const auto& table = target_.table;
@@ -298,6 +302,7 @@ private:
                         return payload.find(one) != std::string::npos;
                     });
                 (matches ? found : mentions).emplace(run.job, run.incarnation);
+                if (matches && run.outcome == RunOutcome::dead) dead_jobs_.insert(run.job);
             }
             has_cut_payloads |= page.searched_cut_payloads;
             search.cursor = page.next_cursor;
@@ -321,6 +326,25 @@ private:
             report_.notes.emplace_back(
                 "the history has deleted jobs, which no key or search finds, so their steps and signals may "
                 "remain: erase those jobs by their ids");
+    }
+
+    void list_remaining_copies() {
+        auto copies = find_remaining_copies(tables_, query_.search.value());
+        for (const auto& [id, part] : copies.jobs) {
+            if (query_.dry_run && erased_.contains(id)) continue;
+            skipped_.try_emplace(
+                id,
+                fmt::format("only {} has the text: check the job, and erase it by its id", part));
+        }
+        report_.remaining = std::move(copies.others);
+        if (target_.table.has(Role::queue)) return;
+        // Only a running worker or a result says which table that is.
+        for (const auto& id : dead_jobs_) {
+            const auto name = rowq::to_string(id);
+            if (!found_rows_.contains(id) && !copies.dead_letters.contains(name))
+                report_.remaining.push_back(fmt::format(
+                    "job {} has died and left the table: {}", name, dead_letter_advice));
+        }
     }
 
     // Whether a queue's history cannot lead the query to a finished job.
@@ -366,6 +390,7 @@ private:
     std::optional<TraceEraser> traces_;    // empty without control tables
     std::map<Id, std::string> found_rows_; // with their incarnations
     std::set<Id> erased_;
+    std::set<Id> dead_jobs_;            // that match, by the history
     std::map<Id, std::string> skipped_; // with the reasons
     EraseReport report_;
 };

@@ -5,6 +5,8 @@
 #include "operations/admin/scan_walker.hpp"
 #include "operations/sql/job_queries.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <tuple>
@@ -26,6 +28,42 @@ enum FailureColumn : std::uint8_t {
 std::string fingerprint_of_row(std::span<const Value> row) {
     return error_fingerprint(
         as_text(row[failure_kind]).value_or(""), as_text(row[failure_error]).value_or(""));
+}
+
+// A variant is a message without its ids. Ids and codes look alike, so there are two rules. The `fine` one leaves out
+// only addresses, paths and long numbers. The `coarse` one is for groups that this divides into too many variants.
+enum class Grain : std::uint8_t { fine, coarse };
+constexpr std::array grains{Grain::fine, Grain::coarse};
+
+bool is_part_of_variant(std::string_view word, Grain grain) {
+    const auto digits = std::ranges::count_if(word, [](char c) { return c >= '0' && c <= '9'; });
+    if (word.find_first_of("@\\") != word.npos || word.starts_with('/') || digits > 5) return false;
+    if (grain == Grain::fine) return true;
+    return digits == 0 ? word.find('/') == word.npos
+                       : digits <= 3 && word.find_first_not_of("0123456789.") == word.npos;
+}
+
+std::string fingerprint_of_variant(std::string_view group, std::string_view summary, Grain grain) {
+    constexpr std::string_view separators = " '\"`()[]{}<>,;:=";
+    std::string words = grain == Grain::fine ? "fine " : "coarse ";
+    for (std::size_t at = 0; at < summary.size();) {
+        const auto end = std::min(summary.find_first_of(separators, at), summary.size());
+        const auto word = summary.substr(at, end - at);
+        if (is_part_of_variant(word, grain)) words.append(word) += ' ';
+        at = end + 1;
+    }
+    return fmt::format("{}-{:.8}", group, error_fingerprint(words, ""));
+}
+
+// `wanted` is a JobFilter::fingerprint. A variant's starts with that of its group.
+bool is_selected(std::span<const Value> row, std::string_view group, std::string_view wanted) {
+    if (wanted.find(group) == std::string_view::npos) return false;
+    if (fmt::format("{},", wanted).find(fmt::format("{},", group)) != std::string::npos)
+        return true;
+    const auto summary = error_summary(as_text(row[failure_error]).value_or(""));
+    return std::ranges::any_of(grains, [&](Grain grain) {
+        return wanted.find(fingerprint_of_variant(group, summary, grain)) != std::string_view::npos;
+    });
 }
 
 class ErrorGrouping {
@@ -58,6 +96,7 @@ public:
         for (auto& [fingerprint, group] : groups_) {
             group.fingerprint = fingerprint;
             group.summary = error_summary(group.summary);
+            group.variants = frequent_variants(fingerprint);
             if (sampled_.contains(JobState::dead)) group.dead.accuracy = Count::Accuracy::at_least;
             if (sampled_.contains(JobState::retrying))
                 group.retrying.accuracy = Count::Accuracy::at_least;
@@ -112,13 +151,14 @@ private:
             const auto row = rows.row(i);
             if (std::holds_alternative<Null>(row[failure_error])) continue;
             const auto fingerprint = fingerprint_of_row(row);
-            if (filter.fingerprint && filter.fingerprint != fingerprint) continue;
+            if (filter.fingerprint && !is_selected(row, fingerprint, *filter.fingerprint)) continue;
             auto time = parse_timestamp(as_text(row[failure_time]).value_or(""));
             const Role ended = view.t.has(Role::failed_at) ? Role::failed_at : Role::processed_at;
             if (!time) time = view.t.table.time(ended).decode(row[failure_failed_at]);
             if (time < since_) continue;
 
             ErrorGroup& group = groups_[fingerprint];
+            if (filter.fingerprint) count_variant(fingerprint, row);
             ++(filter.state == JobState::retrying ? group.retrying : group.dead).value;
             const auto queue = as_text(row[failure_queue]).value_or("");
             if (!queue.empty() && group.queues.size() < max_group_queues &&
@@ -135,13 +175,50 @@ private:
         return static_cast<std::int64_t>(rows.rows());
     }
 
+    void count_variant(const std::string& group, std::span<const Value> row) {
+        const auto summary = error_summary(as_text(row[failure_error]).value_or(""));
+        for (const Grain grain : grains) {
+            const auto key = fingerprint_of_variant(group, summary, grain);
+            auto& known = variants_[{group, grain}];
+            ++known.try_emplace(key, ErrorVariant{key, summary}).first->second.jobs;
+        }
+    }
+
+    [[nodiscard]] std::vector<ErrorVariant> frequent_variants(const std::string& group) {
+        constexpr std::size_t max_variants = 20;
+        std::vector<ErrorVariant> all;
+        const bool is_fine = variants_[{group, Grain::fine}].size() <= max_variants;
+        for (auto& entry : variants_[{group, is_fine ? Grain::fine : Grain::coarse}])
+            all.push_back(std::move(entry.second));
+        std::ranges::stable_sort(all, std::greater(), &ErrorVariant::jobs);
+        all.resize(std::min(all.size(), max_variants));
+        return all;
+    }
+
     const JobTables& tables_;
     const std::optional<Timestamp> since_;
+    std::map<std::pair<std::string, Grain>, std::map<std::string, ErrorVariant>>
+        variants_;                             // by both fingerprints
     std::map<std::string, ErrorGroup> groups_; // each `summary` is still the whole error
     std::set<std::optional<JobState>> sampled_;
 };
 
 } // namespace
+
+bool is_list_of_fingerprints(std::string_view text) {
+    constexpr std::size_t of_group = 16, of_variant = 25;
+    for (;;) {
+        const auto one = text.substr(0, text.find(','));
+        std::string digits(one);
+        if (one.size() == of_variant && one[of_group] == '-')
+            digits.erase(of_group, 1);
+        else if (one.size() != of_group)
+            return false;
+        if (digits.find_first_not_of("0123456789abcdef") != std::string::npos) return false;
+        if (one.size() == text.size()) return true;
+        text.remove_prefix(one.size() + 1);
+    }
+}
 
 std::vector<ErrorGroup> error_groups(const JobTables& tables, const JobFilter& filter) {
     if (filter.state && filter.state != JobState::dead && filter.state != JobState::retrying)
@@ -181,8 +258,9 @@ std::set<Id> ids_with_fingerprint(
                               ? tables.read(statement)
                               : transaction->run(std::array{query::bind(statement, {})}).front();
         for (std::size_t i = 0; i < rows.rows(); ++i) {
-            if (auto id = query::decode_id(statement, rows.at(i, failure_id)))
-                (fingerprint_of_row(rows.row(i)) == fingerprint ? found : others)
+            const auto row = rows.row(i);
+            if (auto id = query::decode_id(statement, row[failure_id]))
+                (is_selected(row, fingerprint_of_row(row), fingerprint) ? found : others)
                     .insert(std::move(*id));
         }
     }

@@ -8,6 +8,9 @@
 
 namespace rowq::detail::admin {
 
+// Whether the text is a valid JobFilter::fingerprint.
+[[nodiscard]] bool is_list_of_fingerprints(std::string_view text);
+
 // Implements Admin::error_groups().
 [[nodiscard]] std::vector<ErrorGroup> error_groups(
     const JobTables& tables, const JobFilter& filter);

@@ -2,6 +2,7 @@
 
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/query/bind.hpp"
+#include "operations/admin/error_groups.hpp"
 
 #include <fmt/format.h>
 
@@ -95,10 +96,9 @@ std::optional<JobFilter> JobTables::checked(JobFilter filter) const {
     }
     if (filter.kind && !target_.table.has(Role::kind))
         throw invalid("the table has no kind column: name no kind");
-    if (filter.fingerprint &&
-        (filter.fingerprint->size() != 16 ||
-         filter.fingerprint->find_first_not_of("0123456789abcdef") != std::string::npos))
-        throw invalid("a fingerprint has 16 hexadecimal digits: copy it from an error group");
+    if (filter.fingerprint && !is_list_of_fingerprints(*filter.fingerprint))
+        throw invalid(
+            "a fingerprint has 16 hexadecimal digits, and a variant's 8 more: copy it from an error group");
     if (filter.search == "") filter.search.reset();
     if (filter.ids.is_any()) return filter;
     std::set<Id> ids;

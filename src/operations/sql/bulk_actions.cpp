@@ -78,6 +78,9 @@ BulkStatements redrive_statements(
     const JobView& view, const JobFilter& filter, const TableSql& home, bool has_destination) {
     const TableSql& t = view.t;
     Sql condition = matches_for(view, filter, lifecycle::Event::redrive);
+    // Nothing else tells a dead letter from a live queue, whose jobs must keep their due times.
+    if (const Sql failed = has_failed(t); view.is_redrive_source && !failed.empty())
+        condition << " AND " << failed;
     if (view.is_redrive_source && !t.has(Role::queue))
         return bulk_change(
             t, condition, {redrive_copy(t, home), "DELETE FROM " + t.name}, RowChange::removes_key);

@@ -60,6 +60,8 @@ std::vector<SampleTrace> sample_traces() {
          "Billing::Missing: no plan for ~", ruby},
         {"cp: cannot stat ~: No such file\n" + log + "done",
          "exit status 1: cp: cannot stat ~: No such file", log},
+        {log + "\033[01m\033[Kmain.c:\033[m\033[K \033[31merror\033(B\033[m: no ~",
+         "exit status 1: main.c: error: no ~", log},
         {log + "\033[31mERROR\033[0m:  deadlock on ~\nHINT:  See the error log.",
          "exit status 1: ERROR:  deadlock on ~", log}};
 }
@@ -85,9 +87,10 @@ std::string random_detail(std::mt19937& random) {
         "'{0} O'{0}'",
         "\"{0} {0}\"",
         "2026-11-30T15:04:05.{1}Z",
-        "Mon, 30 Nov {1}",
+        "Mon, 30 Nov 2{1:03}",
         "10.0.0.{1}",
-        "{1}",
+        "1{1:03}",
+        "#{1}",
         "{1}ms",
         "{0}.csv",
         "C:\\{0}"};
@@ -121,11 +124,27 @@ TEST(ErrorText, the_cause_survives_noise_depth_details_and_shortening) {
 
 TEST(ErrorText, codes_names_and_kinds_tell_causes_apart) {
     for (const std::string form :
-         {"HTTP status ~", "HTTP status ~: oops", "HTTPError: HTTP Error ~", "HTTP/1.1 ~",
-          "Request failed with status code ~", "curl: (22) The requested URL returned error: ~",
-          "GET https://a.example/1: ~", "upstream returned ~", "the API answered ~",
-          R"({"status":~})", "status_code=~", "exit status ~", "[Errno ~]", "ORA-00~",
-          "SQLSTATE[23~]", "ApiError: ~"})
+         {"HTTP status ~",
+          "HTTP status ~: oops",
+          "HTTPError: HTTP Error ~",
+          "HTTP/1.1 ~",
+          "Request failed with status code ~",
+          "curl: (22) The requested URL returned error: ~",
+          "GET https://a.example/1: ~",
+          "upstream returned ~",
+          "the API answered ~",
+          R"({"status":~})",
+          "status_code=~",
+          "exit status ~",
+          "[Errno ~]",
+          "ORA-00~",
+          "SQLSTATE[23~]",
+          "ApiError: ~",
+          "SMTP ~",
+          "response=~",
+          "HTTP:~",
+          "~ try again",
+          "SMTPRecipientsRefused: {'ada@example.org': (~, b'no')}"})
         EXPECT_NE(
             error_fingerprint("", with_each_replaced(form, "~", "404")),
             error_fingerprint("", with_each_replaced(form, "~", "503")))
@@ -156,6 +175,15 @@ TEST(ErrorText, values_do_not) {
         EXPECT_EQ(
             error_fingerprint("", with_each_replaced(form, "~", "ada")),
             error_fingerprint("", with_each_replaced(form, "~", "bob")))
+            << form;
+}
+
+TEST(ErrorText, neither_do_short_numbers_that_are_ids_or_amounts) {
+    for (const std::string form :
+         {"no user ~", "no order with id ~", "gave up after ~ ms", "at main.c:~", "bad line ~"})
+        EXPECT_EQ(
+            error_fingerprint("", with_each_replaced(form, "~", "404")),
+            error_fingerprint("", with_each_replaced(form, "~", "7")))
             << form;
 }
 

@@ -335,6 +335,10 @@ TEST_P(AdminJobs, dead_letters_return_to_the_queue_that_they_left) {
     EXPECT_TRUE(is_rejected([&] { jobs.redrive_from("failed", {}, {}, "failed"); }));
     EXPECT_TRUE(is_rejected([&] { jobs.redrive_from("failed", {.queue = "a"}); }));
     EXPECT_TRUE(is_rejected([&] { jobs.redrive_from(""); }));
+    EXPECT_EQ(jobs.redrive_from("failed", {}, {}, "b"), 0) << "job 3 has not failed";
+    EXPECT_EQ(jobs.redrive_from("failed", {.ids = {3}}, {}, "b"), 0);
+    fail("id = 3", "without an origin");
+    EXPECT_EQ(jobs.redrive_from("failed"), 0);
     EXPECT_EQ(jobs.redrive_from("failed", {}, {}, "b"), 1);
     EXPECT_EQ(listed(jobs, {.queue = "b"}), "2 3 4");
 }
@@ -351,6 +355,7 @@ TEST_P(AdminJobs, only_a_redrive_reaches_a_dead_letter_table) {
     EXPECT_TRUE(is_rejected([&] { jobs.redrive({.all = true}); }));
     EXPECT_EQ(jobs.redrive_from("dead_letters", {.ids = {1, 3}}), 1);
     EXPECT_EQ(jobs.redrive_from("dead_letters", {.fingerprint = error_fingerprint("", "boom")}), 2);
+    EXPECT_EQ(jobs.redrive_from("dead_letters"), 0) << "job 2 has not failed";
     EXPECT_EQ(listed(jobs, {JobState::due}), "1 3 4 5");
     EXPECT_EQ(session().one("SELECT id FROM dead_letters"), "2");
 }

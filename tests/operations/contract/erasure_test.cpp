@@ -173,6 +173,23 @@ TEST_P(ErasingOnPostgres, spares_a_row_of_another_partition_that_has_the_same_id
     EXPECT_EQ(session().column("SELECT payload FROM parts"), std::vector{bob});
 }
 
+TEST_P(Erasing, lists_a_job_in_a_dead_letter_table) {
+    const auto flat = rowq::table("flat").id("id").payload("payload");
+    for (const std::string name : {"flat", "letters"})
+        session().run(
+            "CREATE TABLE " + name + " (id integer PRIMARY KEY" + of("", " AUTOINCREMENT", "") +
+            ", payload text)");
+    session().run("INSERT INTO letters VALUES (7, '" + ada + "'), (8, '" + bob + "')");
+    const Admin owner(*client, flat);
+    auto worker = broker();
+    worker.subscribe(flat, [](const std::string&) {}).dead_letter("letters");
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return owner.workers().size() == 1; }));
+    const auto report = owner.erase({.search = ada});
+    ASSERT_EQ(report.remaining.size(), 1U);
+    EXPECT_TRUE(report.remaining[0].starts_with("job 7 in the dead-letter table letters"));
+}
+
 TEST_P(Erasing, takes_several_batches_and_says_what_it_could_not_search) {
     publisher().push_many(std::vector(210, ada));
     admin->cancel_all({.queue = "q"});

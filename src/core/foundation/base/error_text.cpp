@@ -1,5 +1,7 @@
 // Finds the line of an error that names its cause, and the words of that line that do not vary from
 // job to job. The text is untrusted, so the work is linear in its length.
+#include "core/foundation/base/colour_codes.hpp"
+
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
@@ -56,19 +58,6 @@ std::string in_lower_case(Text text) {
 std::string cut_to(Text text, std::size_t max_bytes) {
     if (text.size() <= max_bytes) return std::string(text);
     return max_bytes < 3 ? std::string() : shortened(text, max_bytes - 3);
-}
-
-// Removes terminal colours.
-std::string without_colours(Text text) {
-    std::string result;
-    for (auto at = text.find('['); at != nowhere; at = text.find('[')) {
-        const auto end = text.find_first_not_of("0123456789;", at + 1);
-        const bool is_colour =
-            at > 0 && text[at - 1] == '\033' && end != nowhere && text[end] == 'm';
-        result += text.substr(0, is_colour ? at - 1 : at + 1);
-        text.remove_prefix((is_colour ? end : at) + 1);
-    }
-    return result += text;
 }
 
 // True for "KeyError", "psycopg2.errors.UniqueViolation" and "Errno::ENOENT", but not "Notes.txt".
@@ -336,6 +325,7 @@ private:
         const bool is_drive = word.size() == 1 && line_.substr(at_).starts_with(":\\");
         if (word.empty() || is_drive) return;
         follows_code_ = is_code(before, word);
+        has_short_code_ |= follows_code_ && word.size() == 3;
         if (follows_code_ || (!is_url && !is_value(before, word))) {
             words_.append(word) += ' ';
         } else if (word.find_first_of("@/\\.-_") == nowhere && !before.ends_with('=')) {
@@ -357,10 +347,17 @@ private:
             (ends_with_any(before, {"Error: (", "Error) ("}) &&
              starts_with_any(rest, {", \"", ", '"})))
             return true;
-        if (word.size() != 3 || word[0] < '3' || word[0] > '5') return false;
-        return contains_any(previous_, {"http", "status", "respon", "apierror"}) ||
-               ends_with_any(before, {"responded with ", "failed with "}) ||
-               is_any(previous_, {"code", "error", "returned", "answered", "replied"});
+        // Most protocols have codes of three digits. A name, a unit or an earlier code shows that a number is
+        // something else.
+        if (word.size() != 3) return false;
+        if (contains_any(previous_, {"status", "code", "http", "respon", "error"})) return true;
+        if (has_short_code_) return false;
+        const bool is_named =
+            ends_with_any(before, {":", "#", "="}) || previous_.ends_with("_id") ||
+            is_any(
+                previous_, {"id", "user", "account", "customer", "tenant", "job", "order", "row",
+                            "line", "column", "port", "pid", "of", "after"});
+        return !is_named && !starts_with_any(rest, {" ms", " sec", " bytes", " of "});
     }
 
     [[nodiscard]] bool is_value(Text before, Text word) const {
@@ -389,6 +386,7 @@ private:
     std::size_t closing_quote_ = nowhere; // of the stable quote that is being read
     std::string previous_;                // the last word, in lower case
     bool follows_code_ = false;
+    bool has_short_code_ = false;
     std::string words_;
 };
 

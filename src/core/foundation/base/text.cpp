@@ -1,3 +1,4 @@
+#include "core/foundation/base/colour_codes.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 
 #include <rowq/internal/similar_name.hpp>
@@ -23,12 +24,9 @@ std::string on_one_line(std::string text) {
 std::string printable(std::string_view text, std::size_t max_character_bytes) {
     std::string result;
     while (!text.empty()) {
-        if (text.starts_with("\033[")) {
-            const auto end = text.find_first_not_of("0123456789;", 2);
-            if (end != std::string_view::npos && text[end] == 'm') {
-                text.remove_prefix(end + 1);
-                continue;
-            }
+        if (const auto size = detail::colour_code_size(text)) {
+            text.remove_prefix(size);
+            continue;
         }
         const auto first = static_cast<unsigned char>(text.front());
         const auto character =

@@ -30,6 +30,7 @@ public:
             fmt::arg("greatest", control_.pick("GREATEST", "GREATEST", "max")),
             fmt::arg("sum", control_.pick("sum", "sum", "total")), // SQLite's sum() can overflow
             fmt::arg("lifetime", milliseconds(heartbeat_lifetime).count()),
+            fmt::arg("lost", milliseconds(lost_worker_retention).count()),
             fmt::arg("lease", milliseconds(maintenance_lease_lifetime).count()),
             fmt::arg("retention", milliseconds(counter_retention).count())));
     }
@@ -109,11 +110,15 @@ SharedStateSql::SharedStateSql(const ControlSql& control) {
         " VALUES ({table}, {1}, {2}, {3}, {4}, {now})" +
         control.on_duplicate("table_name, id", "status = {4}, heartbeat_ms = " + heartbeat));
     delete_worker = query("DELETE FROM {workers} WHERE table_name = {table} AND id = {1}");
-    select_workers =
-        query("SELECT id, name, version, status, heartbeat_ms, {now} - heartbeat_ms FROM {workers}"
-              " WHERE table_name = {table} AND heartbeat_ms > {now} - {lifetime} ORDER BY id");
-    prune_workers = query(
-        "DELETE FROM {workers} WHERE table_name = {table} AND heartbeat_ms < {now} - 4 * {lifetime}");
+    const std::string workers =
+        "SELECT id, name, version, status, heartbeat_ms, {now} - heartbeat_ms FROM {workers}"
+        " WHERE table_name = {table} AND heartbeat_ms > {now} - ";
+    select_workers = query(workers + "{lifetime} ORDER BY id");
+    select_lost_workers = query(
+        workers +
+        "{lost} AND heartbeat_ms <= {now} - {lifetime} ORDER BY heartbeat_ms DESC LIMIT 50");
+    prune_workers =
+        query("DELETE FROM {workers} WHERE table_name = {table} AND heartbeat_ms < {now} - {lost}");
 
     add_counters = query(
         "INSERT INTO {counters} (table_name, minute_ms, queue, started, succeeded, retried, dead,"

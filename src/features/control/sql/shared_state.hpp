@@ -11,6 +11,8 @@ namespace rowq::detail::sql {
 
 // A worker counts as live for this long after a heartbeat.
 inline constexpr std::chrono::seconds heartbeat_lifetime{15};
+// One that has not signed off is then listed as lost, for this long.
+inline constexpr std::chrono::hours lost_worker_retention{1};
 // A maintenance lease is live for this long after it was written.
 inline constexpr std::chrono::seconds maintenance_lease_lifetime{10};
 inline constexpr std::chrono::hours counter_retention{24};
@@ -47,9 +49,10 @@ struct SharedStateSql {
     db::Query prune_leases;
     db::Query select_user; // -> the user whose privileges apply
 
-    db::Query upsert_worker;  // (id, name, version, status)
-    db::Query delete_worker;  // (id)
-    db::Query select_workers; // -> id, name, version, status, time of the heartbeat, its age
+    db::Query upsert_worker;       // (id, name, version, status)
+    db::Query delete_worker;       // (id)
+    db::Query select_workers;      // -> id, name, version, status, time of the heartbeat, its age
+    db::Query select_lost_workers; // likewise, the latest 50
     db::Query prune_workers;
 
     // (queue, started, succeeded, retried, dead, waits, total wait, maximum wait, dropped)

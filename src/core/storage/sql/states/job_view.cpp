@@ -330,6 +330,14 @@ Sql last_error_of_job(const TableSql& t) {
     return t.dialect.exact_text("SUBSTR(" + whole_last_error(t) + ", 1, 16000)");
 }
 
+Sql has_failed(const TableSql& t) {
+    Sql listed, last;
+    if (t.has(Role::errors))
+        listed << t.dialect.last_failure(t.column(Role::errors), "message") << " IS NOT NULL";
+    if (t.has(Role::last_error)) last << t.as_text(t.column(Role::last_error)) << " <> ''";
+    return either_of(listed, last);
+}
+
 Sql has_last_error(const TableSql& t, std::string_view error) {
     return error_prefix(t, whole_last_error(t)) + " = " +
            error_prefix(t, Sql::value(std::string(error)));

@@ -86,6 +86,8 @@ struct JobView {
 
 // An expression for the first 16,000 characters of a job's last error, or '' if it has none.
 [[nodiscard]] Sql last_error_of_job(const TableSql& t);
+// The condition that a job has recorded a failure. Empty if the table records none.
+[[nodiscard]] Sql has_failed(const TableSql& t);
 // Compares the first 2,000 characters.
 [[nodiscard]] Sql has_last_error(const TableSql& t, std::string_view error);
 

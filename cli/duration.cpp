@@ -10,6 +10,7 @@
 
 #include <array>
 #include <ctime>
+#include <optional>
 
 namespace rowq::cli {
 
@@ -28,6 +29,31 @@ std::tm calendar_fields(Timestamp time, std::tm* (*convert)(const std::time_t*, 
 Timestamp from_local_fields(std::tm fields) {
     fields.tm_isdst = -1; // as on that day
     return Timestamp(std::chrono::seconds(std::mktime(&fields)));
+}
+
+struct TypedTime {
+    Timestamp time; // read as UTC if it has no offset
+    bool has_offset = false;
+};
+
+// Reads a date with an optional time and offset, as RFC 3339, `date`, Go and Ruby write it.
+std::optional<TypedTime> read_typed_time(std::string text) {
+    for (char& c : text) {
+        if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
+        if (c == ',') c = '.';
+    }
+    constexpr std::string_view utc = " UTC";
+    const bool names_utc = text.ends_with(utc);
+    if (names_utc) text.resize(text.size() - utc.size());
+    constexpr std::size_t date_size = std::string_view("2026-11-30").size();
+    auto clock = text.substr(0, text.find_first_of("Z+-", date_size));
+    const auto zone = text.substr(clock.size());
+    if (clock.ends_with(' ')) clock.pop_back();
+    for (const char* omitted : {"", ":00", " 00:00:00"}) {
+        if (const auto time = parse_timestamp(fmt::format("{}{}{}", clock, omitted, zone)))
+            return TypedTime{*time, names_utc || !zone.empty()};
+    }
+    return std::nullopt;
 }
 
 } // namespace
@@ -58,6 +84,14 @@ std::string format_duration(std::chrono::microseconds duration) {
     return duration >= 1s ? in_units(1s, "s") : in_units(1ms, "ms");
 }
 
+Timestamp parse_due_time(std::string_view option, const std::string& text) {
+    const auto typed = read_typed_time(text);
+    if (typed && typed->has_offset) return typed->time;
+    throw UsageError(fmt::format(
+        "{}: \"{}\" {}; write 2030-01-31T09:00Z or 2030-01-31T09:00:00+01:00", option, text,
+        typed ? "lacks a UTC offset" : "is not a valid date and time with a UTC offset"));
+}
+
 Timestamp parse_past_time(std::string_view option, const std::string& text, Timestamp now) try {
     if (text == "now") return now;
     if (text == "today" || text == "yesterday") {
@@ -66,14 +100,10 @@ Timestamp parse_past_time(std::string_view option, const std::string& text, Time
         if (text == "yesterday") --day.tm_mday;
         return from_local_fields(day);
     }
-    constexpr std::size_t date_size = std::string_view("2026-11-30").size();
-    const auto clock = text.substr(0, text.find_first_of("Z+-", date_size));
-    const auto zone = text.substr(clock.size());
-    for (const char* omitted : {"", ":00", " 00:00:00"}) {
-        const auto time = parse_timestamp(fmt::format("{}{}{}", clock, omitted, zone));
-        if (!time) continue;
-        if (!zone.empty()) return *time;
-        return from_local_fields(calendar_fields(*time, gmtime_r)) + time->time_since_epoch() % 1s;
+    if (const auto typed = read_typed_time(text)) {
+        const auto time = typed->time;
+        if (typed->has_offset) return time;
+        return from_local_fields(calendar_fields(time, gmtime_r)) + time.time_since_epoch() % 1s;
     }
     return now - rowq::parse_duration(text);
 } catch (const Error&) {

@@ -19,6 +19,10 @@ namespace rowq::cli {
 // Formats a duration with about three digits, such as "0.4ms", "1.25s" or "7d".
 [[nodiscard]] std::string format_duration(std::chrono::microseconds duration);
 
+// Parses a date and time. Requires an offset, because either guess, UTC or local time, could run a job
+// hours early. Throws UsageError.
+[[nodiscard]] Timestamp parse_due_time(std::string_view option, const std::string& text);
+
 // Parses a duration before `now`, "today", "yesterday", or a date with an optional time. A day stands
 // for its start. The time zone is the local one unless the text has one. Throws UsageError.
 [[nodiscard]] Timestamp parse_past_time(

@@ -8,28 +8,18 @@
 
 namespace rowq::cli {
 
-std::string reject_empty_text(const std::string& text) {
-    return text.empty() ? "the value is empty" : "";
-}
-
 void JobSelection::add_filters(CLI::App& command, const std::vector<std::string>& states) {
 
     command.add_option("--state", state, "Only jobs in this state")->check(CLI::IsMember(states));
-    command.add_option("--queue", queue, "Only jobs in this queue. Default: all queues")
-        ->check(reject_empty_text);
-    command.add_option("--kind", kind, "Only jobs of this kind")->check(reject_empty_text);
-    command.add_option("--error", error, "Only jobs whose last error is exactly this text")
-        ->check(reject_empty_text);
-    command
-        .add_option(
-            "--search", search,
-            "Only jobs with this text in the payload or last error;\nA to Z match in either case")
-        ->check(reject_empty_text);
-    command
-        .add_option(
-            "--fingerprint", fingerprint,
-            "Only the jobs of these error groups or variants, as in A,B; see rowq errors")
-        ->check(reject_empty_text);
+    command.add_option("--queue", queue, "Only jobs in this queue. Default: all queues");
+    command.add_option("--kind", kind, "Only jobs of this kind");
+    command.add_option("--error", error, "Only jobs whose last error is exactly this text");
+    command.add_option(
+        "--search", search,
+        "Only jobs with this text in the payload or last error;\nA to Z match in either case");
+    command.add_option(
+        "--fingerprint", fingerprint,
+        "Only the jobs of these error groups or variants, as in A,B; see rowq errors");
     for (const char* name :
          {"--state", "--queue", "--kind", "--error", "--search", "--fingerprint"})
         command.get_option(name)->group("Filters");

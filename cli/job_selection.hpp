@@ -29,9 +29,6 @@ struct JobSelection {
     [[nodiscard]] JobFilter filter() const;
 };
 
-// A check for an option, because an empty shell variable must not select all jobs.
-std::string reject_empty_text(const std::string& text);
-
 // Calls `command`, and turns Error `invalid_config` into UsageError.
 void blame_arguments(const std::function<void()>& command);
 

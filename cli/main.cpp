@@ -3,6 +3,7 @@
 #include "help_layout.hpp"
 #include "mistakes.hpp"
 #include "option_flags.hpp"
+#include "option_values.hpp"
 #include "pid1.hpp"
 
 #include <rowq/error.hpp>
@@ -35,6 +36,8 @@ constexpr const char* about =
     "\n"
     "For another database, pass --db postgresql://user@host/db or set ROWQ_DB.";
 
+constexpr const char* inside_a_job = "Inside a job";
+
 int failed(int code, const std::string& text) {
     rowq::cli::print_error(fmt::format("rowq: {}\n", rowq::on_one_line(text)));
     return code;
@@ -58,6 +61,18 @@ void reject_empty_values(std::span<char*> arguments) {
         if (argument.starts_with("--") && argument.find('=') == argument.size() - 1)
             throw rowq::cli::UsageError(fmt::format(
                 "{} needs a value after the equals sign (see \"rowq --help\")", argument));
+    }
+}
+
+[[noreturn]] void refuse_as_usage(const std::string& message) {
+    throw rowq::cli::UsageError(redact_urls(message));
+}
+
+void check_all_values(CLI::App& app, const rowq::cli::Refuse& refuse) {
+    rowq::cli::check_option_values(app, refuse);
+    for (auto* command : app.get_subcommands({})) {
+        const bool is_inside_job = command->get_group() == inside_a_job;
+        check_all_values(*command, is_inside_job ? rowq::cli::report_mistake : refuse);
     }
 }
 
@@ -108,7 +123,7 @@ void add_commands(CLI::App& app, const rowq::cli::GlobalOptions& globals) {
     add_group(
         "Run jobs", {add_init, add_push, add_work, add_relay, add_result, add_event, add_signal,
                      add_job_group, add_schedule});
-    add_group("Inside a job", {add_step, add_job});
+    add_group(inside_a_job, {add_step, add_job});
     add_group(
         "Inspect", {add_stats, add_ls, add_history, add_errors, add_show, add_explain, add_workers,
                     add_doctor, add_ui});
@@ -142,6 +157,7 @@ int run(int argc, char** argv) {
     app.add_flag("-v,--verbose", globals.verbose, "Log every event to standard error");
     rowq::cli::add_option_flags(app, {rowq::Option::Scope::connection}, globals.connection);
     add_commands(app, globals);
+    check_all_values(app, refuse_as_usage);
     app.parse_complete_callback([&] {
         globals.db_given = app.count("--db") > 0;
         if (app.got_subcommand("step") || app.got_subcommand("job")) return; // they use no database

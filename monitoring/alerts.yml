@@ -3,6 +3,7 @@
 #
 # Every process reports the same rowq_queue_* values for a table, so the rules take their maximum.
 # A kind's counters appear with its first job, so increase() alone would miss that job's outcome.
+# A counter is new if it had no sample in an earlier hour, because a failed scrape also leaves a gap.
 groups:
   - name: rowq
     rules:
@@ -73,7 +74,8 @@ groups:
         expr: |
           sum by (job, table, queue) (increase(rowq_jobs_settled_total{outcome="dead_letter"}[15m])) > 0
             or sum by (job, table, queue) (
-              rowq_jobs_settled_total{outcome="dead_letter", kind!=""} unless rowq_jobs_settled_total offset 15m) > 0
+              rowq_jobs_settled_total{outcome="dead_letter", kind!=""}
+                unless last_over_time(rowq_jobs_settled_total[1h] offset 15m)) > 0
         labels: {severity: warning}
         annotations:
           summary: Jobs of queue {{ $labels.queue }} have failed for good. Fix the cause, then run rowq redrive --queue {{ $labels.queue }}.
@@ -82,7 +84,8 @@ groups:
         expr: |
           sum by (job, table, queue) (increase(rowq_jobs_expired_total[15m])) > 0
             or sum by (job, table, queue) (
-              rowq_jobs_expired_total{kind!=""} unless rowq_jobs_expired_total offset 15m) > 0
+              rowq_jobs_expired_total{kind!=""}
+                unless last_over_time(rowq_jobs_expired_total[1h] offset 15m)) > 0
         labels: {severity: warning}
         annotations:
           summary: Jobs of queue {{ $labels.queue }} have missed their deadline. rowq ls --state expired lists them.
@@ -98,7 +101,8 @@ groups:
         expr: |
           sum by (job, table, queue) (increase(rowq_leases_lost_total[15m])) > 0
             or sum by (job, table, queue) (
-              rowq_leases_lost_total{kind!=""} unless rowq_leases_lost_total offset 15m) > 0
+              rowq_leases_lost_total{kind!=""}
+                unless last_over_time(rowq_leases_lost_total[1h] offset 15m)) > 0
         labels: {severity: warning}
         annotations:
           summary: Jobs of queue {{ $labels.queue }} lost their lease or lock and may have run twice. Run rowq doctor.

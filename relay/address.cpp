@@ -1,12 +1,13 @@
 #include "address.hpp"
 
+#include <rowq/internal/input.hpp>
+#include <rowq/internal/text.hpp>
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <charconv>
 #include <cstdlib>
-#include <fstream>
-#include <sstream>
 
 namespace rowq::relay {
 
@@ -30,6 +31,8 @@ std::optional<std::uint16_t> parse_unsigned(std::string_view text, int base) {
 
 Address::Address(std::string_view product, Scheme plain, Scheme secure, SinkOptions given)
     : options(std::move(given)), product_(product) {
+    if (on_one_line(options.url) != options.url)
+        invalid("the URL contains a control character, such as a carriage return: remove it");
     std::string_view rest = options.url;
     const auto scheme = take_until(rest, ':');
     tls = scheme == secure.name;
@@ -53,7 +56,8 @@ Address::Address(std::string_view product, Scheme plain, Scheme secure, SinkOpti
         if (!options.secret_file.empty())
             invalid("give the secret in a file or a variable, not both");
         const char* value = std::getenv(options.secret_env.c_str());
-        password_ = value != nullptr ? value : "";
+        const auto lines = Input::of(value != nullptr ? value : "", "the secret").lines();
+        password_ = fmt::to_string(fmt::join(lines, "\n"));
         if (password_.empty()) invalid("the variable that should hold the secret is not set");
     }
     static_cast<void>(secret());
@@ -105,18 +109,21 @@ std::string Address::unescaped(std::string_view text) const {
     return result;
 }
 
-std::string Address::read_file(const std::string& file, std::string_view what) const {
-    std::ostringstream text;
-    if (!(text << std::ifstream(file, std::ios::binary).rdbuf()))
-        invalid(fmt::format("{} is empty or cannot be read", what));
-    return text.str();
+std::string Address::read_file(const std::string& file, const std::string& what) const {
+    std::vector<std::string> lines;
+    try {
+        lines = Input::file(file, what).lines();
+    } catch (const Error& error) {
+        invalid(error.text());
+    }
+    if (lines.empty()) invalid(what + " is empty");
+    return fmt::to_string(fmt::join(lines, "\n"));
 }
 
 // The error omits the file's name, in case the user has passed the secret in its place.
 std::string Address::secret() const {
     if (options.secret_file.empty()) return password_;
-    const auto text = read_file(options.secret_file, "the secret's file");
-    return text.substr(0, text.find_last_not_of("\r\n") + 1);
+    return read_file(options.secret_file, "the secret's file");
 }
 
 std::string Address::host_list() const {

@@ -51,7 +51,7 @@ private:
     void parse(std::string_view rest, int default_port);
     [[nodiscard]] Host parse_host(std::string_view text, int default_port) const;
     [[nodiscard]] std::string unescaped(std::string_view text) const;
-    [[nodiscard]] std::string read_file(const std::string& file, std::string_view what) const;
+    [[nodiscard]] std::string read_file(const std::string& file, const std::string& what) const;
 
     std::string product_;
     std::string password_; // from the URL or the variable

@@ -112,6 +112,18 @@ Receipt receipt_of(rd_kafka_resp_err_t error) {
     return {is_about_one_record(error) ? Status::rejected : Status::missing, reason};
 }
 
+// Before 2.6.1, librdkafka repeats its nonce in SCRAM. Kafka 4 refuses that like a wrong password.
+std::string with_known_cause(const std::string& reason) {
+    constexpr int first_with_valid_scram = 0x02'06'01'00;
+    const bool is_refused_scram = reason.find("invalid credentials") != std::string::npos &&
+                                  reason.find("SCRAM") != std::string::npos;
+    if (!is_refused_scram || rd_kafka_version() >= first_with_valid_scram) return reason;
+    return fmt::format(
+        "the password may be right, because librdkafka {} cannot log in to Kafka 4 with SCRAM: "
+        "install librdkafka 2.6.1 or later, or use another sasl.mechanism ({})",
+        rd_kafka_version_str(), reason);
+}
+
 class KafkaSink final : public Sink {
 public:
     explicit KafkaSink(Address address) : address_(std::move(address)) {}
@@ -228,7 +240,7 @@ private:
         const auto reason = std::exchange(last_error_, "");
         if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return Metadata(metadata);
         producer_.reset();
-        address_.unavailable(reason.empty() ? rd_kafka_err2str(error) : reason);
+        address_.unavailable(reason.empty() ? rd_kafka_err2str(error) : with_known_cause(reason));
     }
 
     // Returns nothing if the answer will be written to `report`.

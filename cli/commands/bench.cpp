@@ -5,6 +5,7 @@
 #include "bench/payloads.hpp"
 #include "bench/report.hpp"
 #include "commands/setup_options.hpp"
+#include "option_values.hpp"
 
 #include <fmt/format.h>
 
@@ -141,6 +142,7 @@ void add_bench(CLI::App& app, const GlobalOptions& globals) {
     add_duration(
         "--handler-time", settings.handler_time, "How long each handler sleeps. Default: 0s");
     parser->add_option("--payload-size", settings.payload_size, "Bytes per job. Default: 100")
+        ->type_name(bytes_type)
         ->check(CLI::Range(static_cast<int>(bench::min_payload_size), 1 << 20));
     add_replication_flag(*parser, command->allow_replication);
     parser->callback([&globals, command] { run(globals, *command); });

@@ -20,6 +20,10 @@ inline constexpr std::array relay_tuning{"--workers",         "--batch",        
                                          "--poll-interval",   "--max-in-flight", "--sync-settle",
                                          "--allow-unroutable"};
 
+// For the commands inside a job, whose script would take an exit status for the failure of its step. The
+// worker kills the script, and the job is dead.
+[[noreturn]] void report_mistake(const std::string& mistake);
+
 // Lists these options under a heading of their own in --help.
 inline void group_options(
     CLI::App& command, const char* heading, std::initializer_list<const char*> names) {

@@ -62,16 +62,12 @@ void add_erase(CLI::App& app, const GlobalOptions& globals) {
     parser->footer(
         "Example:\n  rowq erase --search ada@example.org --dry-run\n  rowq erase --key customer-17");
     parser->add_option("ids", command->jobs.ids, "The ids of the jobs");
-    parser
-        ->add_option(
-            "--key", command->query.key,
-            "The jobs with this partition key or unique key; Python stores the latter as KIND:KEY")
-        ->check(reject_empty_text);
-    parser
-        ->add_option(
-            "--search", command->query.search,
-            "The jobs with this text in the payload; A to Z match in either case")
-        ->check(reject_empty_text);
+    parser->add_option(
+        "--key", command->query.key,
+        "The jobs with this partition key or unique key; Python stores the latter as KIND:KEY");
+    parser->add_option(
+        "--search", command->query.search,
+        "The jobs with this text in the payload; A to Z match in either case");
     parser->add_flag("--dry-run", command->query.dry_run, "Only say what would be erased");
     parser->callback([&globals, command] { run_erase(globals, *command); });
 }

@@ -5,6 +5,7 @@
 #include "dashboard/admin_json.hpp"
 #include "dashboard/job_runs.hpp"
 #include "job_selection.hpp"
+#include "option_values.hpp"
 #include "progress_line.hpp"
 #include "run_output.hpp"
 
@@ -169,23 +170,26 @@ void add_history_settings(CLI::App& history, const GlobalOptions& globals) {
         "Values that are not given stay as they are. Running workers follow within 2 s.\n"
         "Examples:\n  rowq history settings --enable --max-age 30d\n"
         "  rowq history settings --queue payments --payload-bytes 0 --log-bytes 0");
-    parser->add_option("--queue", changes.queue, "Change only this queue. Default: the table")
-        ->check(reject_empty_text);
+    parser->add_option("--queue", changes.queue, "Change only this queue. Default: the table");
     parser->add_flag("--enable", command->enable, "Record runs. Default for the standard table");
     parser->add_flag("--disable", command->disable, "Record nothing more")->excludes("--enable");
-    parser->add_option(
-        "--payload-bytes", changes.payload_bytes,
-        "How much of each payload to keep; 0 for none. Default: 8192");
-    parser->add_option(
-        "--log-bytes", changes.log_bytes,
-        "How much of the end of each log to keep; 0 for none. Default: 4096");
+    parser
+        ->add_option(
+            "--payload-bytes", changes.payload_bytes,
+            "How much of each payload to keep; 0 for none. Default: 8192")
+        ->type_name(bytes_type);
+    parser
+        ->add_option(
+            "--log-bytes", changes.log_bytes,
+            "How much of the end of each log to keep; 0 for none. Default: 4096")
+        ->type_name(bytes_type);
     parser->add_option("--max-age", command->max_age, "Delete older records. Default: 7d")
         ->excludes("--queue");
     parser
         ->add_option(
             "--max-bytes", changes.max_bytes,
             "The approximate bound on the size, such as 500MB. Default: 1GB")
-        ->transform(CLI::AsSizeValue(true).description(""))
+        ->type_name(bytes_type)
         ->excludes("--queue");
     parser->add_flag(
         "--reset", command->reset,
@@ -223,11 +227,10 @@ void add_history(CLI::App& app, const GlobalOptions& globals) {
         "A time is 2h, 7d, today, yesterday, 2026-11-30 or '2026-11-30 15:04', in the local time zone.\n"
         "Examples:\n  rowq history --search ada@example.org --since yesterday --logs\n"
         "  rowq history --kind invoice --outcome failures");
-    parser->add_option("id", command->id, "Only the runs of this job; implies --logs")
-        ->check(reject_empty_text);
+    parser->add_option("id", command->id, "Only the runs of this job; implies --logs");
     const auto add_filter = [&](const char* name, std::optional<std::string>& value,
                                 const char* help) {
-        parser->add_option(name, value, help)->check(reject_empty_text)->group("Filters");
+        parser->add_option(name, value, help)->group("Filters");
     };
     add_filter(
         "--search", command->filter.search,

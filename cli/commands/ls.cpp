@@ -21,6 +21,8 @@ namespace rowq::cli {
 namespace {
 
 constexpr std::size_t max_preview = 60; // bytes
+// A page of JSON holds this much of each payload, which bounds its memory.
+constexpr std::size_t max_payload_in_page = 32'768;
 
 struct LsCommand {
     JobSelection jobs;
@@ -69,6 +71,16 @@ JobPage search_jobs(const GlobalOptions& globals, const Admin& admin, JobQuery q
     return admin.list(query);
 }
 
+// Reads a large payload by itself. Leaves the job out if it has gone since its page was read.
+void print_with_whole_payload(const Admin& admin, const JobInfo& job) {
+    if (!job.payload_truncated || !job.id) return print_json(dashboard::AdminJson().of(job));
+    const auto alone = admin.list(
+        {.filter = {.ids = {*job.id}},
+         .limit = 1,
+         .payload_bytes = std::numeric_limits<std::size_t>::max()});
+    for (const auto& whole : alone.jobs) print_json(dashboard::AdminJson().of(whole));
+}
+
 void list_pages(
     const GlobalOptions& globals, const LsCommand& command, const Admin& admin, JobQuery query) {
     constexpr std::size_t max_page = 1'000;
@@ -81,7 +93,7 @@ void list_pages(
         missing -= page.jobs.size();
         for (auto& job : page.jobs) {
             if (globals.json)
-                print_json(dashboard::AdminJson().of(job));
+                print_with_whole_payload(admin, job);
             else
                 jobs.push_back(std::move(job));
         }
@@ -99,8 +111,7 @@ void run(const GlobalOptions& globals, const LsCommand& command) {
     static_cast<void>(resolve_queue(describe(globals), jobs.queue));
     const AdminSession session(globals);
     JobQuery query{.filter = jobs.filter(), .cursor = command.cursor};
-    if (command.payload)
-        query.payload_bytes = globals.json ? std::numeric_limits<std::size_t>::max() : max_preview;
+    if (command.payload) query.payload_bytes = globals.json ? max_payload_in_page : max_preview;
     if (jobs.state == "dead" && !session.admin.info().has_dead_state)
         throw UsageError("--state dead: the table has no failed_at column or dead status; "
                          "list its dead letter with --queue or --table");

@@ -4,9 +4,12 @@
 #include "commands/result.hpp"
 #include "job_selection.hpp"
 #include "line_spool.hpp"
+#include "payload_input.hpp"
 
 #include <rowq/broker.hpp>
+#include <rowq/internal/checks.hpp>
 #include <rowq/internal/database.hpp>
+#include <rowq/internal/input.hpp>
 #include <rowq/internal/text.hpp>
 #include <rowq/internal/text_publisher.hpp>
 #include <rowq/json.hpp>
@@ -15,11 +18,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <array>
-#include <charconv>
-#include <cstdio>
-#include <iostream>
-#include <iterator>
 #include <memory>
 #include <optional>
 
@@ -50,34 +48,35 @@ struct PushCommand {
     ResultOptions results;
 };
 
-// Throws if reading standard input failed, so that truncated input is never pushed as a job.
-void check_standard_input() {
-    if (std::ferror(stdin) != 0)
-        throw std::runtime_error("standard input cannot be read: nothing was pushed");
-}
-
 std::string single_payload(const PushCommand& command) {
-    if (command.payload != "-") return command.payload;
-    std::string content(std::istreambuf_iterator<char>(std::cin), {});
-    check_standard_input();
-    return content;
+    return command.payload == "-" ? read_payload() : command.payload;
 }
 
 // Reads all input before the transaction begins, so that a slow producer holds no database locks
-// and the transaction can be retried.
-LineSpool spool_standard_input(const PushCommand& command) {
+// and the transaction can be retried. With --unique-lines, moves the start of each line to `keys`.
+LineSpool spool_standard_input(const PushCommand& command, std::vector<std::string>& keys) {
+    constexpr std::size_t room_for_key = 256;
     if (command.payload != "-")
         throw UsageError("--lines reads standard input: leave the payload out");
-    LineSpool lines;
-    std::array<char, 65'536> buffer{};
-    char last = '\n';
-    while (const auto count = std::fread(buffer.data(), 1, buffer.size(), stdin)) {
-        lines.append({buffer.data(), count});
-        last = buffer[count - 1];
+    LineSpool payloads;
+    auto input = Input::standard();
+    while (const auto line = input.next_line(max_payload_bytes + room_for_key)) {
+        std::string_view payload = *line;
+        if (command.unique_lines) {
+            const auto tab = payload.find('\t');
+            if (tab == std::string_view::npos)
+                throw UsageError(fmt::format(
+                    "--unique-lines: line {} has no tab between its key and its payload, so "
+                    "nothing was pushed",
+                    input.line_number()));
+            keys.emplace_back(payload.substr(0, tab));
+            payload.remove_prefix(tab + 1);
+        }
+        check_payload_size(payload.size());
+        payloads.append(payload);
+        payloads.append("\n");
     }
-    check_standard_input();
-    if (last != '\n') lines.append("\n");
-    return lines;
+    return payloads;
 }
 
 std::string id_line(const GlobalOptions& globals, const Id& id) {
@@ -107,40 +106,11 @@ bool set_unique_options(const PushCommand& command, PushOptions& options) {
     return true;
 }
 
-std::vector<std::string> keys_of_lines(LineSpool& lines) {
-    std::vector<std::string> keys;
-    for (std::size_t i = 0; i < lines.size(); ++i) {
-        const auto line = lines.line(i);
-        const auto tab = line.find('\t');
-        if (tab == std::string::npos)
-            throw UsageError(fmt::format(
-                "--unique-lines: line {} has no tab between its key and its payload, so nothing "
-                "was pushed",
-                i + 1));
-        keys.push_back(line.substr(0, tab));
-    }
-    return keys;
-}
-
 // A header takes precedence over the environment.
 TraceContext push_trace(const PushCommand& command) {
     const bool has_header = std::ranges::any_of(
         command.headers, [](const auto& header) { return header.starts_with("traceparent="); });
     return has_header ? TraceContext() : TraceContext::from_environment();
-}
-
-// Requires an offset, because either guess, UTC or local time, could run the job hours early.
-Timestamp parse_due_time(const std::string& given) {
-    constexpr auto minutes_end = std::string_view("2026-11-30T15:04").size();
-    auto text = given;
-    if (auto offset = text.find_first_of("Z+-", minutes_end); offset != std::string::npos) {
-        if (text[offset - 1] == ' ') text.erase(--offset, 1);
-        if (offset == minutes_end) text.insert(offset, ":00");
-        if (const auto time = parse_timestamp(text)) return *time;
-    }
-    throw UsageError(fmt::format(
-        "--due-at: \"{}\" is not a time with a UTC offset; write 2030-01-31T09:00Z or 2030-01-31T09:00:00+01:00",
-        given));
 }
 
 PushOptions push_options(const PushCommand& command) {
@@ -151,9 +121,8 @@ PushOptions push_options(const PushCommand& command) {
         throw UsageError("--run-anyway needs --after or --after-job-group");
     options.trace = push_trace(command);
     options.priority = command.priority;
-    if (command.kind == "") throw UsageError("--kind: the value is empty");
     options.kind = command.kind;
-    if (command.at) options.due_at = parse_due_time(*command.at);
+    if (command.at) options.due_at = parse_due_time("--due-at", *command.at);
     if (!command.delay.empty()) options.delay = parse_duration("--delay", command.delay);
     for (const auto& column : command.columns) {
         const auto [name, value] = split_assignment("--column", column);
@@ -227,15 +196,13 @@ void run(const GlobalOptions& globals, const PushCommand& command) {
     const AnyTable& table = route.table;
     const bool is_row = !table.has(Role::payload);
     if (command.partition_key) set_partition_key(options, table, *command.partition_key);
-    auto lines = command.lines ? spool_standard_input(command) : LineSpool();
+    std::vector<std::string> keys;
+    auto lines = command.lines ? spool_standard_input(command, keys) : LineSpool();
     const auto single = single_job(command, is_row);
     const std::size_t count = command.lines ? lines.size() : 1;
-    const auto keys = command.unique_lines ? keys_of_lines(lines)
-                      : command.unique     ? std::vector(count, *command.unique)
-                                           : std::vector<std::string>();
+    if (command.unique) keys.assign(count, *command.unique);
     const auto job = [&](std::size_t row) -> std::optional<std::string> {
         if (command.null_payload) return std::nullopt;
-        if (command.unique_lines) return lines.line(row).substr(keys[row].size() + 1);
         return command.lines ? lines.line(row) : std::string(single);
     };
 
@@ -271,12 +238,8 @@ void run(const GlobalOptions& globals, const PushCommand& command) {
         throw CLI::RuntimeError(status);
 }
 
-// An empty value, as from an unset shell variable, is refused: the job would otherwise run at once.
 void add_workflow_options(CLI::App& push, PushCommand& command) {
     auto& options = command.workflow;
-    const auto not_empty = [](const std::string& given) {
-        return std::string(given.empty() ? "the value is empty" : "");
-    };
     push.option_defaults()->group("Results");
     push.add_flag(
         "--result", command.keeps_result, "Keep the job's result, for \"rowq result\" and --after");
@@ -294,16 +257,13 @@ void add_workflow_options(CLI::App& push, PushCommand& command) {
             "--after",
             [&options](const auto& ids) { options.after.assign(ids.begin(), ids.end()); },
             "Run when the job with this id has succeeded; may be repeated")
-        ->allow_extra_args(false)
-        ->check(not_empty);
+        ->allow_extra_args(false);
     push.add_option(
-            "--after-job-group", options.after_job_group,
-            "Run when this group is closed and all its members have succeeded")
-        ->check(not_empty);
+        "--after-job-group", options.after_job_group,
+        "Run when this group is closed and all its members have succeeded");
     push.add_flag("--run-anyway", options.run_anyway, "Also run if those jobs have failed");
     push.add_option(
-            "--job-group", options.job_group, "Add the job to this job group, and keep its result")
-        ->check(not_empty);
+        "--job-group", options.job_group, "Add the job to this job group, and keep its result");
 }
 
 } // namespace
@@ -323,15 +283,7 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
             "--route", command->route, "A route name from --config, instead of --table and --queue")
         ->excludes(queue);
     push->add_option(
-            "--priority", command->priority, "An integer; smaller is claimed first. Default: 0")
-        ->check([](const std::string& text) {
-            std::int64_t number = 0;
-            const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
-            return std::string(
-                read.ec == std::errc::result_out_of_range
-                    ? "a priority must fit in 64 bits: " + text
-                    : "");
-        });
+        "--priority", command->priority, "An integer; smaller is claimed first. Default: 0");
     push->add_option("--delay", command->delay, "Time until the job is due: 500ms, 30s, 5m, 2h");
     push->add_option("--due-at", command->at, "When the job is due, such as 2030-01-31T09:00+01:00")
         ->excludes("--delay");

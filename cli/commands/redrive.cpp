@@ -133,7 +133,6 @@ void add_redrive(CLI::App& app, const GlobalOptions& globals) {
         ->add_option(
             "--from", command->from,
             "Bring jobs back from this dead-letter queue (a table if there is no queue column)")
-        ->check(reject_empty_text)
         ->excludes("--queue")
         ->excludes("--state");
     redrive->add_option(

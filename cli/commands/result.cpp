@@ -5,12 +5,12 @@
 #include "job_selection.hpp"
 
 #include <rowq/broker.hpp>
+#include <rowq/internal/input.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <cstdio>
 #include <memory>
 
 namespace rowq::cli {
@@ -24,10 +24,7 @@ struct EventCommand {
 };
 
 std::string read_value_to_send() {
-    std::string value(max_value_bytes + 1, '\0');
-    value.resize(std::fread(value.data(), 1, value.size(), stdin));
-    if (std::ferror(stdin) != 0)
-        throw std::runtime_error("standard input cannot be read: nothing was sent");
+    auto value = Input::standard().bytes(max_value_bytes);
     if (value.size() > max_value_bytes)
         throw UsageError("the value exceeds 1 MiB: store it elsewhere, and send its location");
     return value;

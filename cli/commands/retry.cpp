@@ -65,6 +65,9 @@ void run(const GlobalOptions& globals, const RetryCommand& command) {
         if (found &&
             (found->job.state == JobState::retrying || found->job.state == JobState::scheduled))
             continue;
+        if (found && found->job.state == JobState::waiting &&
+            session.admin.retry_now({.ids = {id}}, {.dry_run = true}) > 0)
+            continue; // it sleeps
         if (found && found->job.state == JobState::due) ++due;
         print_note(globals, retry_obstacle(globals.table, id, found));
     }
@@ -77,7 +80,7 @@ void run(const GlobalOptions& globals, const RetryCommand& command) {
             "no retrying job matches; for scheduled jobs, pass --state scheduled, and for dead jobs, use \"rowq redrive\" with the same filters");
     if (const auto named = std::ssize(filter.ids.list()); retried + due < named)
         throw std::runtime_error(fmt::format(
-            "{} of {} jobs were not retried, since they are locked, or neither retrying nor scheduled",
+            "{} of {} jobs were not retried, since they are locked, or neither retrying, scheduled nor sleeping",
             named - retried - due, named));
 }
 
@@ -109,6 +112,7 @@ void add_retry(CLI::App& app, const GlobalOptions& globals) {
         app.add_subcommand("retry", "Make retrying jobs due now; for dead jobs, see redrive");
     retry->footer(
         "Scheduled jobs stay as they are, unless you pass their ids or --state scheduled.\n"
+        "Passing the id of a job that sleeps between its steps ends that sleep.\n"
         "Example:\n  rowq retry 17 18\n  rowq retry --queue emails --dry-run");
     command->jobs.add_filters(*retry, {"retrying", "scheduled"});
     command->bulk.add_options(*retry);

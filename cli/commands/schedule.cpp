@@ -3,16 +3,16 @@
 #include "assignment.hpp"
 #include "commands/commands.hpp"
 #include "dashboard/admin_json.hpp"
+#include "job_selection.hpp"
+#include "payload_input.hpp"
 
+#include <rowq/internal/checks.hpp>
 #include <rowq/internal/text.hpp>
 #include <rowq/schedule.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <cstdio>
-#include <iostream>
-#include <iterator>
 #include <memory>
 
 namespace rowq::cli {
@@ -87,10 +87,7 @@ void run_schedule_add(const GlobalOptions& globals, const ScheduleCommand& comma
     schedule.headers = schedule_assignments("--header", command.headers);
     schedule.columns = schedule_assignments("--column", command.columns);
     schedule.queue = resolve_queue(describe(globals), command.queue);
-    if (schedule.payload == "-") {
-        schedule.payload.assign(std::istreambuf_iterator<char>(std::cin), {});
-        if (std::ferror(stdin) != 0) throw std::runtime_error("standard input cannot be read");
-    }
+    if (schedule.payload == "-") schedule.payload = read_payload();
     const AdminSession session(globals);
     const auto change = session.admin.add_schedule(schedule);
     const auto stored = session.admin.show_schedule(schedule.name);
@@ -195,6 +192,8 @@ void run_schedule_next(const GlobalOptions& globals, const ScheduleCommand& comm
         const auto stored = AdminSession(globals).admin.show_schedule(schedule.name);
         if (!stored) reject_unknown_schedule(schedule.name);
         schedule = stored->schedule;
+    } else {
+        blame_arguments([&] { check_new_timing(schedule); });
     }
     const auto now = Clock().now();
     const auto runs = schedule.name.empty() ? preview_runs(schedule, now, command.count)

@@ -27,7 +27,6 @@ StandardTableOptions ClaimOptions::for_table(const std::string& table) const {
     options.lock_key = lock_key_.value_or("");
     if (order_) options.order = parse_ordering(*order_).value();
     const bool advisory = options.claim == ClaimStrategy::advisory;
-    if (lock_key_ == "") throw UsageError("--lock-key: the key is empty");
     if (lock_key_ && !advisory)
         throw UsageError(
             "--lock-key: only the advisory strategy has a lock key; add --claim advisory");

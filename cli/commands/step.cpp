@@ -7,6 +7,7 @@
 #include "handlers/result_json.hpp"
 #include "result_output.hpp"
 
+#include <rowq/internal/input.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
@@ -19,7 +20,6 @@
 #include <csignal>
 #include <cstdint>
 #include <cstdlib>
-#include <iostream>
 #include <memory>
 #include <system_error>
 
@@ -106,12 +106,6 @@ Json read_reply(resident::Channel& channel) try {
     return channel.receive();
 } catch (const resident::ChannelClosed&) {
     throw std::runtime_error("the job of this command is not running");
-}
-
-// A script would take an exit status for the failure of its step. So the worker kills the script, and the job is dead.
-[[noreturn]] void report_mistake(const std::string& mistake) {
-    static_cast<void>(read_reply(*send_to_worker({{"type", "halt"}, {"error", mistake}})));
-    throw UsageError(mistake);
 }
 
 // A message cannot carry other bytes as a name, and replacing them could make two names equal.
@@ -254,6 +248,10 @@ CommandOutput output_of_steps(const Words& names, const Json& results, bool as_j
     return all;
 }
 
+Words read_items() try { return Input::standard().lines(); } catch (const Error& error) {
+    report_mistake(error.text());
+}
+
 CommandOutput run_steps(StepCommand given, bool as_json) {
     auto& words = given.words;
     if (!words.empty() && words.front() == "--") words.erase(words.begin());
@@ -265,8 +263,7 @@ CommandOutput run_steps(StepCommand given, bool as_json) {
         names.clear();
         commands.clear();
     }
-    for (std::string item; given.each && std::getline(std::cin, item);) {
-        if (item.empty()) continue;
+    for (const auto& item : given.each ? read_items() : Words()) {
         names.push_back(item);
         commands.emplace_back(words).push_back(item);
     }
@@ -421,6 +418,11 @@ void add_job_results(
 }
 
 } // namespace
+
+void report_mistake(const std::string& mistake) {
+    static_cast<void>(read_reply(*send_to_worker({{"type", "halt"}, {"error", mistake}})));
+    throw UsageError(mistake);
+}
 
 void add_step(CLI::App& app, const GlobalOptions& globals) {
     auto* step =

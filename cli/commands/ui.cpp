@@ -3,9 +3,11 @@
 #include "core/foundation/platform/pollable_flag.hpp"
 #include "core/foundation/platform/system.hpp"
 #include "dashboard/dashboard.hpp"
+#include "job_selection.hpp"
 #include "listen_option.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/internal/input.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
@@ -16,7 +18,6 @@
 #include <array>
 #include <csignal>
 #include <cstdlib>
-#include <fstream>
 #include <map>
 #include <memory>
 #include <optional>
@@ -50,17 +51,16 @@ std::string make_ui_token() {
 // Returns an empty text if none is given. There is no option for the token itself, because other users can read command lines.
 std::string read_ui_token(const std::optional<std::string>& file) {
     constexpr std::size_t min_length = 16; // nothing limits the rate of guesses
+    const char* const variable = std::getenv("ROWQ_UI_TOKEN");
+    if (!file && variable == nullptr) return {};
     std::string token;
-    if (file) {
-        std::ifstream in(*file);
-        if (!in) throw UsageError(fmt::format("--token-file: cannot read {}", *file));
-        std::getline(in, token);
-        if (token.ends_with('\r')) token.pop_back();
-    } else if (const char* variable = std::getenv("ROWQ_UI_TOKEN")) {
-        token = variable;
-    } else {
-        return {};
-    }
+    blame_arguments([&] {
+        auto input = file ? Input::file(*file, "--token-file: " + *file)
+                          : Input::of(variable, "ROWQ_UI_TOKEN");
+        token = input.next_line().value_or("");
+    });
+    // HTTP drops the spaces around a header's value, so no client could send them.
+    token.erase(token.find_last_not_of(" \t") + 1).erase(0, token.find_first_not_of(" \t"));
     if (token.size() < min_length)
         throw UsageError(fmt::format(
             "{}: the token needs at least {} characters; make one with \"openssl rand -hex 16\"",

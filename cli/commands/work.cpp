@@ -58,17 +58,10 @@ bool applies_to_file(const std::string& flag) {
     return std::ranges::count(own, name) > 0;
 }
 
-// Unlike an option that is bound to a std::optional, this keeps an empty value.
-CLI::Option* add_work_option(
-    CLI::App& work, const char* name, std::optional<std::string>& value, const char* help) {
-    return work.add_option_function<std::string>(
-        name, [&value](const std::string& given) { value = given; }, help);
-}
-
 void add_common_work_options(CLI::App& work, WorkCommand& command) {
     auto& handler = command.options.handler;
-    add_work_option(work, "--exec", handler.exec, "The command for each job, run by sh -c");
-    add_work_option(work, "--post", handler.post, "Send each job to this http or https URL instead")
+    work.add_option("--exec", handler.exec, "The command for each job, run by sh -c");
+    work.add_option("--post", handler.post, "Send each job to this http or https URL instead")
         ->excludes("--exec");
     work.add_option(
             "--queue", command.queues,
@@ -87,7 +80,7 @@ void add_common_work_options(CLI::App& work, WorkCommand& command) {
 
 void add_one_job_options(CLI::App& work, WorkCommand& command) {
     work.option_defaults()->group("One job");
-    add_work_option(work, "--id", command.id, "Run this job once, even if it is not due, and exit")
+    work.add_option("--id", command.id, "Run this job once, even if it is not due, and exit")
         ->excludes("--drain", "--dry-run");
     work.add_flag(
             "--nowait", command.nowait, "Fail instead of waiting if the job cannot be claimed")
@@ -104,9 +97,9 @@ void add_subscription_options(CLI::App& work, WorkCommand& command) {
             "Consume every queue of the table; needs order by queue")
         ->excludes("--queue")
         ->group("Order and fairness");
-    add_work_option(
-        work, "--lock-key", command.lock_key,
-        "Advisory lock key, e.g. \"account-{account}\". Default: as registered")
+    work.add_option(
+            "--lock-key", command.lock_key,
+            "Advisory lock key, e.g. \"account-{account}\". Default: as registered")
         ->group("Claiming");
 }
 
@@ -158,27 +151,27 @@ void add_request_options(CLI::App& work, Config::Handler& handler) {
             "\"Name: value\", or @FILE with one per line; may be repeated")
         ->allow_extra_args(false)
         ->needs("--post");
-    add_work_option(
-        work, "--success-statuses", handler.success_statuses,
-        "The statuses that complete a job, such as 201,204. Any other 2xx\nretries it. Default: 2xx")
+    work.add_option(
+            "--success-statuses", handler.success_statuses,
+            "The statuses that complete a job, such as 201,204. Any other 2xx\nretries it. Default: 2xx")
         ->needs("--post");
-    add_work_option(
-        work, "--ca-file", handler.ca_file, "Trust these PEM certificates instead of the system's")
+    work.add_option(
+            "--ca-file", handler.ca_file, "Trust these PEM certificates instead of the system's")
         ->needs("--post");
-    add_work_option(
-        work, "--secret-file", handler.secret_file,
-        "Sign requests (Standard Webhooks) with the secret in this file")
+    work.add_option(
+            "--secret-file", handler.secret_file,
+            "Sign requests (Standard Webhooks) with the secret in this file")
         ->needs("--post");
 }
 
 void add_relay_options(CLI::App& relay, WorkCommand& command) {
     auto& options = command.options;
     auto& handler = options.handler;
-    add_work_option(
-        relay, "--to", handler.to,
+    relay.add_option(
+        "--to", handler.to,
         "The message broker's URL: nats://, amqp:// or kafka://, or with TLS\nnats+tls://, amqps:// or kafka+tls://");
-    add_work_option(
-        relay, "--topic", handler.topic,
+    relay.add_option(
+        "--topic", handler.topic,
         "The topic, subject or routing key, with {queue}, {kind},\n{partition_key} or {COLUMN}. Default: the queue's name");
     relay
         .add_option(
@@ -192,18 +185,15 @@ void add_relay_options(CLI::App& relay, WorkCommand& command) {
         "Validate the configuration, look for the destinations, and exit");
 
     relay.option_defaults()->group("Security");
-    add_work_option(
-        relay, "--secret-file", handler.secret_file,
+    relay.add_option(
+        "--secret-file", handler.secret_file,
         "A file with the password, token or NATS credentials");
-    add_work_option(
-        relay, "--secret-env", handler.secret_env,
-        "The name of a variable with the password or token");
-    add_work_option(
-        relay, "--ca-file", handler.ca_file,
-        "Trust these PEM certificates instead of the system's");
-    add_work_option(relay, "--cert-file", handler.cert_file, "A PEM client certificate");
-    add_work_option(
-        relay, "--key-file", handler.key_file, "Its private key, if that has its own file");
+    relay.add_option(
+        "--secret-env", handler.secret_env, "The name of a variable with the password or token");
+    relay.add_option(
+        "--ca-file", handler.ca_file, "Trust these PEM certificates instead of the system's");
+    relay.add_option("--cert-file", handler.cert_file, "A PEM client certificate");
+    relay.add_option("--key-file", handler.key_file, "Its private key, if that has its own file");
 }
 
 // A relay is tuned in the configuration file. Some other options have a meaning of their own in it.
@@ -229,10 +219,8 @@ void check_work_options(const CLI::App& work, const WorkCommand& command) {
     if (exec && exec->find_first_not_of(" \t\n") == std::string::npos)
         throw UsageError("--exec: the command is empty");
     const auto& handler = command.options.handler;
-    if (handler.ca_file == "") throw UsageError("--ca-file: the file's name is empty");
     if (handler.ca_file && handler.post.value_or("").starts_with("http:"))
         throw UsageError("--ca-file needs TLS: start the URL with https://");
-    if (command.lock_key == "") throw UsageError("--lock-key: the key is empty");
 }
 
 void run_parsed(const CLI::App& parser, const GlobalOptions& globals, WorkCommand& command) {

@@ -344,6 +344,8 @@ std::vector<WorkSubscription> work_subscriptions(
         (globals.config.empty() || load_config(globals).subscriptions.empty())) {
         WorkCommand trial = command;
         trial.options.handler.exec = "false";
+        if (!globals.config.empty()) // a constraint of the table may call for this limit
+            trial.options.max_attempts = load_config(globals).defaults.max_attempts;
         return work_subscriptions(broker, globals, trial);
     }
     auto all = command.has_handler() ? from_command_line(broker, globals, command)

@@ -203,10 +203,14 @@ private:
 };
 
 Socket listen_on(const Endpoint& endpoint) {
-    const auto address = look_up(endpoint.address, endpoint.port);
+    // An IPv6 socket can accept IPv4 too.
+    const bool uses_both = endpoint.includes_ipv6 && platform::open_stream_socket(AF_INET6);
+    const auto address = look_up(uses_both ? "::" : endpoint.address, endpoint.port);
     Socket listener(platform::open_stream_socket(address->ai_family));
-    const int on = 1;
+    const int on = 1, off = 0;
     if (listener.get() < 0 ||
+        (uses_both &&
+         setsockopt(listener.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) != 0) ||
         setsockopt(listener.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
         setsockopt(listener.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) != 0 ||
         bind(listener.get(), address->ai_addr, address->ai_addrlen) != 0 ||
@@ -344,7 +348,7 @@ class Server::Listener {
 public:
     Listener(const Endpoint& endpoint, Handler handler, const Limits& limits)
         : socket_(listen_on(endpoint)),
-          endpoint_(local_endpoint(socket_)),
+          endpoint_{endpoint.address, local_endpoint(socket_).port, endpoint.includes_ipv6},
           handler_(std::move(handler)),
           limits_(limits),
           acceptor_(socket_.get(), std::bind_front(&Listener::admit, this), &Connection::serve) {}
@@ -402,7 +406,8 @@ Endpoint Endpoint::resolve(std::string_view host_and_port) {
         throw std::invalid_argument(
             "expected HOST:PORT, such as 127.0.0.1:8080 or [::1]:8080, with a port up to 65535");
 
-    const auto addresses = look_up(std::string(host.empty() ? "0.0.0.0" : host), number);
+    if (host.empty()) return {"0.0.0.0", number, true};
+    const auto addresses = look_up(std::string(host), number);
     const addrinfo* chosen = addresses.get();
     while (chosen != nullptr && chosen->ai_family != AF_INET) chosen = chosen->ai_next;
     if (chosen == nullptr) chosen = addresses.get();

@@ -42,8 +42,9 @@ using Handler = std::function<Response(const Request&)>;
 struct Endpoint {
     std::string address = "127.0.0.1"; // numeric
     std::uint16_t port = 0;            // 0: the system chooses a free port
+    bool includes_ipv6 = false;        // beside 0.0.0.0, if the system has IPv6
 
-    // Resolves "HOST:PORT", "[IPV6]:PORT" or ":PORT", which means every IPv4 interface. A name
+    // Resolves "HOST:PORT", "[IPV6]:PORT" or ":PORT", which means every interface. A name
     // resolves to one address, preferably IPv4. Throws std::invalid_argument with a message for
     // the user.
     [[nodiscard]] static Endpoint resolve(std::string_view host_and_port);

@@ -377,7 +377,8 @@ public:
     /// @{
 
     /// Makes retrying jobs due now. They keep their attempt count. Scheduled jobs are included only
-    /// if the filter names their ids or their state. Waiting jobs never are.
+    /// if the filter names their ids or their state. A job that it names by id also ends its sleep early.
+    /// No other wait ends.
     std::int64_t retry_now(const JobFilter& filter, const BulkOptions& options = {}) const;
 
     /// Cancels queued jobs; see cancel().

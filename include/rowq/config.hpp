@@ -208,7 +208,7 @@ struct ROWQ_API Config {
 /// @provisional
 [[nodiscard]] ROWQ_API Config parse_config(std::string_view text, const std::string& name);
 
-/// Parses a duration of up to 100 years, such as "500ms", "1.5s", "5m", "2h" or "7d".
+/// Parses a duration of up to 100 years, such as "500ms", "1.5s", "5 min", "1h30m" or "7d".
 /// @throws Error `invalid_config` for any other text.
 /// @provisional
 [[nodiscard]] ROWQ_API std::chrono::milliseconds parse_duration(std::string_view text);
@@ -218,12 +218,12 @@ struct ROWQ_API Config {
 /// @provisional
 [[nodiscard]] ROWQ_API BackoffRange parse_backoff(std::string_view text);
 
-/// Parses a number of bytes, such as "500MB", "2GB" or "512MiB". The "B" may be left out.
+/// Parses a number of bytes, such as "64kB", "1.5GB" or "512MiB", in either case. The "B" may be left out.
 /// @throws Error `invalid_config` for any other text.
 /// @provisional
 [[nodiscard]] ROWQ_API std::size_t parse_size(std::string_view text);
 
-/// Parses a rate, such as "100/s" or "5/10m".
+/// Parses a rate, such as "100/s", "100/min" or "5/10m".
 /// @throws Error `invalid_config` for any other text, or outside the bounds of Rate.
 /// @provisional
 [[nodiscard]] ROWQ_API Rate parse_rate(std::string_view text);

@@ -1,6 +1,7 @@
 // rowq._native: converts between Python and C++. python/rowq/_native.pyi describes it.
 #include "worker.hpp"
 
+#include <rowq/internal/checks.hpp>
 #include <rowq/internal/database.hpp>
 #include <rowq/internal/text.hpp>
 #include <rowq/json.hpp>
@@ -208,6 +209,7 @@ Push read_push(const nb::list& jobs) {
     Push push;
     for (const auto item : jobs) {
         const Fields read(item);
+        check_payload_size(nb::len(item["payload"])); // before the text is copied
         auto& [payload, options] = push.emplace_back();
         read("payload", payload)("queue", options.queue)("kind", options.kind)(
             "priority", options.priority);

@@ -10,7 +10,6 @@ import functools
 import json
 import logging
 import os
-import re
 import sqlite3
 import sys
 import weakref
@@ -195,8 +194,7 @@ class Client:
 
 
 def _normalized(url: str) -> str:
-    """Drops SQLAlchemy's driver name, and ties a SQLite file to the present working directory."""
-    url = re.sub(r"^(postgresql|mysql|mariadb)\+\w+:", r"\1:", url)
+    """Ties a SQLite file to the present working directory."""
     if not url.startswith("sqlite:") or url.startswith(("sqlite:/", "sqlite::memory:")):
         return url
     return f"sqlite:{quote(os.getcwd().rstrip('/'))}/{url.removeprefix('sqlite:')}"

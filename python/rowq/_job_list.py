@@ -88,7 +88,10 @@ class Jobs:
         return self._change("redrive_from", dry_run, {**filters, "queue": name})
 
     def retry_now(self, *, dry_run: bool = False, **filters: Unpack[JobFilter]) -> int:
-        """Ends the backoff of retrying jobs. Select scheduled ones by `state` or `ids`."""
+        """Ends the backoff of retrying jobs. Select scheduled ones by `state` or `ids`.
+
+        A job in `ids` also ends its sleep.
+        """
         return self._change("retry_now", dry_run, filters)
 
     def delete(self, *, dry_run: bool = False, **filters: Unpack[JobFilter]) -> int:

@@ -41,7 +41,7 @@ class Plan:
             app._client, app._hooks, app._handlers, lambda *_: None
         ).handlers
         path = self._connector._config_file
-        self._file = tomllib.loads(Path(path).read_text("utf-8")) if path else {}
+        self._file = tomllib.loads(Path(path).read_text("utf-8-sig")) if path else {}
         self._pools: list[tuple[int, list[str]]] = []  # each with its workers and its queues
         self.document: Entry = self._process_entry() | {"subscription": []}
         for name in sorted(dict.fromkeys(names), key=self._priority):  # the first gets a job first

@@ -105,6 +105,21 @@ def test_the_options_of_connections_reach_the_migration_the_worker_and_the_cli(u
     assert "hook failed" in manage("rowq", "stats", status=1)
 
 
+@on("postgres", "mariadb")
+def test_rowq_reaches_the_database_that_django_does_if_options_name_it_too():
+    configure(
+        "if 'mysql' in DB['ENGINE']:\n"
+        "    names = {'NAME': 'database', 'USER': 'user', 'PASSWORD': 'password', 'HOST': 'host'}\n"
+        "    DB['OPTIONS'] = {option: DB[key] for key, option in names.items()}\n"
+        "    DB['OPTIONS']['port'] = int(DB['PORT'])\n"
+        "    DB.update(NAME='other', USER='other', PASSWORD='other', HOST='127.0.0.2', PORT=1)\n"
+        "else:\n"
+        "    DB['OPTIONS']['user'] = 'other'"
+    )
+    manage("migrate")
+    manage("rowq", "stats")
+
+
 @on("postgres")
 def test_a_migration_creates_published_tables_only_if_that_is_allowed(publication):
     assert "allow_replication" in manage("migrate", "rowq", status=1)

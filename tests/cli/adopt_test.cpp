@@ -73,7 +73,7 @@ protected:
         };
         const auto announced = due();
         const auto worker = start(
-            "exec " + worker_ + options +
+            "exec " + worker_ + options + limit_ +
             " --exec 'p=$(tr -d \"[]\"); echo $p >> ran; [ $p != 0 ] || { seq 500 >&2; exit 65; }' 2> log");
         EXPECT_TRUE(eventually_says("ran", announced));
         worker->signal(SIGTERM);
@@ -85,9 +85,22 @@ protected:
 
     const std::string worker_ = "rowq --config rowq.toml --table t work ";
     std::string id_ = "id", toml_;
+    std::string limit_; // the worker's --max-attempts
     nlohmann::json proposal_;
 };
 ROWQ_CASES(Adopt, cases_of(ClaimStrategy::lease));
+
+TEST_P(Adopt, workers_stay_within_a_constraint_on_the_attempts) {
+    sql("CREATE TABLE t (id {key}, payload text, run_at {time} NOT NULL, attempts int NOT NULL DEFAULT 0,"
+        " status varchar(10) NOT NULL DEFAULT 'new' CHECK (status IN ('new', 'done', 'failed')), CHECK (attempts BETWEEN 0 AND 3));"
+        "INSERT INTO t (payload, run_at) VALUES ('1', {past})");
+    EXPECT_EQ(questions(), Subjects{});
+    const auto fail_always = "timeout 60 " + worker_ + "--drain --backoff 0s..0s --exec false";
+    expect_part(toml_, "[defaults]\nmax_attempts = 3\n");
+    expect_part(run(fail_always).err, "set max_attempts to 3 or less");
+    EXPECT_EQ(run(fail_always + " --max-attempts 3").status, 0);
+    EXPECT_EQ(ids("status = 'failed' AND attempts = 3"), "1");
+}
 
 TEST_P(Adopt, plain_table_needs_no_answers) {
     sql("CREATE TABLE t (id {key}, status varchar(10) NOT NULL DEFAULT 'new' CHECK (status IN ('new', 'running', 'done', 'failed')),"
@@ -350,7 +363,20 @@ TEST_P(AdoptOnPostgres, river) {
     folder.write("rowq.toml", answered(toml_, answers));
     static_cast<void>(run(worker_ + "--dry-run 2>&1 | grep -o 'CREATE INDEX.*' > indexes"));
     for (const auto& index : lines("indexes")) sql(index);
-    EXPECT_EQ(work_with(answers), "160");
+    // River's scheduler locks the due jobs in these states, and waits for any that is locked already.
+    const auto scheduler = another_session();
+    const std::string due =
+        "FROM t WHERE state IN ('retryable', 'scheduled') AND scheduled_at <= now()";
+    sql("UPDATE t SET scheduled_at = {past} WHERE id = 6");
+    const auto busy = start("exec " + worker_ + "--workers 3 --exec 'echo >> started; sleep 600'");
+    ASSERT_TRUE(eventually_says("started", 2));
+    scheduler->run("BEGIN");
+    EXPECT_EQ(scheduler->one("SELECT id " + due + " FOR UPDATE NOWAIT"), "6");
+    busy->signal(SIGKILL);
+    scheduler->run(
+        "UPDATE t SET state = 'available', scheduled_at = now() WHERE id IN (SELECT id " + due +
+        "); COMMIT");
+    EXPECT_EQ(work_with(answers), "106");
     EXPECT_EQ(run("grep 'CREATE INDEX' log").out, "");
     EXPECT_EQ(ids("state = 'completed'"), "136");
     EXPECT_EQ(ids("state = 'discarded'"), "49");
@@ -371,20 +397,28 @@ TEST_P(AdoptOnPostgres, oban) {
         "UPDATE t SET scheduled_at = {future} WHERE id = 3;UPDATE t SET attempt = 1, attempted_at = {past}, attempted_by = '{node,producer}' WHERE id BETWEEN 4 AND 7;"
         "UPDATE t SET completed_at = {past} WHERE id = 6;UPDATE t SET discarded_at = {past} WHERE id = 7;UPDATE t SET cancelled_at = {past} WHERE id = 8;"
         "INSERT INTO t (worker, args, queue) VALUES ('Mail', '0', 'default'), ('Mail', '9', 'other')");
+    limit_ = " --max-attempts 20";
     EXPECT_TRUE(questions().contains("state"));
     EXPECT_EQ(
         work_with(
             {{"state", "status"},
              {"scheduled_at", "due_at"},
              {"payload", "payload"},
-             {"attempt", "attempt"},
              {"attempted_at", "started_at"},
              {"completed_at", "processed_at"},
              {"discarded_at", "failed_at"}}),
-        "150");
-    EXPECT_EQ(ids("state = 'completed' AND attempted_at <= completed_at"), "156");
+        "10");
+    EXPECT_EQ(ids("state = 'completed' AND attempted_at <= completed_at"), "16");
     EXPECT_EQ(
         ids("state = 'discarded' AND discarded_at IS NOT NULL AND completed_at IS NULL"), "79");
+
+    // A failing job dies, whatever limit the CHECK gives its row.
+    sql("DELETE FROM t;INSERT INTO t (id, worker, max_attempts) VALUES (1, 'Mail', 20), (2, 'Mail', 3)");
+    const auto fail_always = worker_ + "--drain --backoff 0s..0s --exec 'echo >> failed; false'";
+    expect_part(run("timeout 60 " + fail_always).err, "as with --max-attempts 20");
+    EXPECT_EQ(run("timeout 60 " + fail_always + limit_).status, 0);
+    EXPECT_EQ(ids("state = 'discarded'"), "12");
+    EXPECT_EQ(lines("failed").size(), 40U);
 }
 
 }} // namespace rowq::test

@@ -97,7 +97,7 @@ TEST_P(BadInput, connection_urls) {
     for (const std::string command :
          {"push x", "work --exec true", "ls", "stats", "redrive --all --from a --to b"}) {
         refused("rowq " + command + " --db nonsense", 1, "unrecognized connection URL");
-        refused("rowq " + command + " --db ''", 1, "the connection URL is empty");
+        refused("rowq " + command + " --db ''", 2, "--db: the value is empty");
         refused("rowq " + command + " --db sqlite:nowhere/file.db", 1, "nowhere/file.db");
         refused("rowq " + command + " --db sqlite:no.db", 1, "no.db");
         refused(
@@ -124,7 +124,7 @@ TEST_P(BadInput, missing_tables) {
         refused("rowq " + command + " --table nothing", 1, "nothing");
     }
     refused("rowq ls --table a.b.c", 1, "a.b.c");
-    refused("rowq ls --table ''", 1, "");
+    refused("rowq ls --table ''", 2, "--table");
     refused("rowq ls --table " + std::string(300, 'x'), 1, "xxx");
 }
 
@@ -200,7 +200,7 @@ TEST_P(BadInput, configured_subscriptions_and_routes) {
 }
 
 TEST_P(BadInput, options) {
-    for (const std::string garbage : {"5", "0x10s", "soon", "-3s", "1e999h", "5w", "''"}) {
+    for (const std::string garbage : {"5", "0x10s", "soon", "-3s", "1e999h", "5y", "''"}) {
         refused("rowq push x --delay=" + garbage, 2, "--delay");
         refused("rowq work --exec true --lease=" + garbage, 2, "--lease");
     }

@@ -10,7 +10,8 @@ namespace rowq::test { namespace {
 ROWQ_CASES(CliTest, cross_section());
 
 TEST_P(CliTest, work_runs_pushed_jobs) {
-    const auto push = run("printf 'one\\ntwo\\n\\n' | rowq push --lines && rowq push 'thr ee'");
+    const auto push =
+        run("printf 'one\\ntwo\\n\\n' | rowq push --lines && rowq push '' && rowq push 'thr ee'");
     ASSERT_EQ(push.status, 0) << push.err;
     EXPECT_EQ(push.out, "1\n2\n3\n4\n");
     const auto ls = run("rowq ls --payload --json");

@@ -545,7 +545,8 @@ TEST_P(PostingOnce, completes_a_job_only_with_the_chosen_statuses) {
         EXPECT_TRUE(has(accepting(invalid), "rowq.toml:4:1: success_statuses")) << invalid;
         const auto refused = run(post("--drain --success-statuses '" + invalid + "'"));
         EXPECT_EQ(refused.status, 2);
-        EXPECT_TRUE(has(refused.err, "from 200 to 299")) << refused.err;
+        EXPECT_TRUE(has(refused.err, invalid.empty() ? "is empty" : "from 200 to 299"))
+            << refused.err;
     }
 }
 

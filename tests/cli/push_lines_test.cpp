@@ -14,13 +14,12 @@ TEST_P(PushLines, keeps_order_and_prints_every_id) {
     ASSERT_EQ(ended.status, 0) << ended.err;
     EXPECT_EQ(lines("ids"), session().column("SELECT id FROM rowq_jobs ORDER BY id"));
     const auto payloads = session().column("SELECT payload FROM rowq_jobs ORDER BY id");
-    ASSERT_EQ(payloads.size(), 2'502U);
+    ASSERT_EQ(payloads.size(), 2'501U);
     for (std::size_t i = 0; i < 2'500; ++i) {
         ASSERT_EQ(payloads[i].size(), 999U);
         ASSERT_EQ(std::stoul(payloads[i]), i + 1);
     }
-    EXPECT_EQ(payloads[2'500], "");
-    EXPECT_EQ(payloads[2'501], "last");
+    EXPECT_EQ(payloads[2'500], "last");
 }
 
 TEST_P(PushLines, writes_and_prints_nothing_when_the_last_line_is_rejected) {

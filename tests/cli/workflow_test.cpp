@@ -34,6 +34,27 @@ protected:
 
 ROWQ_CASES(ScriptWorkflows, cross_section());
 
+TEST_P(ScriptWorkflows, retry_ends_a_sleep_but_no_other_wait) {
+    const auto id = pushed(
+        "--result 'rowq job sleep one 1d; rowq job sleep two 1d; rowq job wait-for-event go'");
+    const auto worker = start_script_worker();
+    const auto comes_to = [&](const std::string& words) {
+        return eventually(
+            [&] { return run("rowq explain " + id).out.find(words) != std::string::npos; });
+    };
+    ASSERT_TRUE(comes_to("in its step one"));
+    expect_exit(0, "rowq retry --all", "0 retried");
+    expect_exit(0, "rowq retry --dry-run " + id, "1 ");
+    EXPECT_TRUE(comes_to("in its step one"));
+    expect_exit(0, "rowq retry " + id, "1 retried");
+    ASSERT_TRUE(comes_to("in its step two"));
+    expect_exit(0, "rowq retry " + id, "1 retried");
+    ASSERT_TRUE(comes_to("event"));
+    expect_exit(1, "rowq retry " + id, "must not run before its wait has ended");
+    expect_exit(0, "rowq event go gone");
+    EXPECT_EQ(expect_exit(0, await_result + id), "gone");
+}
+
 TEST_P(ScriptWorkflows, return_their_output_and_their_fate) {
     expect_exit(75, R"(rowq push --wait --timeout 1ms 'printf "a\0\377"')", "job 1 is pending");
     const auto plain = pushed("'echo plain'");

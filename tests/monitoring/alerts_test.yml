@@ -92,6 +92,18 @@ tests:
           - {labels: '{alertname="RowqJobsExpiring"}', value: 1}
           - {labels: '{alertname="RowqJobsRetrying"}', value: 1}
 
+  - name: a failed scrape does not make old counters new
+    interval: 1m
+    input_series:
+      - {series: 'rowq_live', values: 1x19 stale 1x19}
+      - {series: 'rowq_jobs_settled_total{queue="q",kind="a",outcome="dead_letter"}', values: 1x19 stale 1x19}
+      - {series: 'rowq_jobs_expired_total{queue="q",kind="a"}', values: 1x19 stale 1x19}
+      - {series: 'rowq_leases_lost_total{queue="q",kind="a"}', values: 1x19 stale 1x19}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 35m
+        exp_samples: []
+
   - name: two processes see a neglected queue and a paused one
     interval: 1m
     input_series:

@@ -13,6 +13,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
+sys.dont_write_bytecode = True
+from namespace import enter_own_network  # noqa: E402
+
 REMOTE = "192.0.2.10"
 PASSWORD = "correct-horse"
 METHODS = {"clear": "password", "hashed": "md5", "scram": "scram-sha-256", "trusted": "trust"}
@@ -25,7 +28,6 @@ def run(*command, **options):
 class RemoteServer(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        run("ip", "link", "set", "lo", "up")
         run("ip", "address", "add", REMOTE, "dev", "lo")
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.folder.chmod(0o777)
@@ -123,8 +125,5 @@ class RemoteServer(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if "ROWQ_IN_NAMESPACE" not in os.environ:
-        user = [] if os.geteuid() == 0 else ["--map-current-user", "--keep-caps"]
-        environment = os.environ | {"ROWQ_IN_NAMESPACE": "1"}
-        os.execvpe("unshare", ["unshare", "--net", *user, sys.executable, *sys.argv], environment)
+    enter_own_network()
     unittest.main(argv=sys.argv[:1])

@@ -2,6 +2,9 @@
 
 import ctypes
 import os
+import socketserver
+import struct
+import threading
 import unittest
 
 import confluent_kafka
@@ -12,6 +15,27 @@ from support import Message
 
 PRODUCE = 0  # the key of this request in Kafka's protocol
 PARTITIONS = 32  # the mock keeps only 5 MB of each
+
+
+class RefusesScram(socketserver.StreamRequestHandler):
+    """Answers a login as Kafka does if the proof is wrong. librdkafka's mock has no SASL."""
+
+    def handle(self):
+        def text(value):
+            return struct.pack(">h", len(value)) + value
+
+        metadata, handshake, versions, authenticate = 3, 17, 18, 36
+        while size := self.rfile.read(4):
+            key, version, request = struct.unpack_from(">hhi", self.rfile.read(int.from_bytes(size)))
+            reply = {
+                # The error 35 makes a client ask again, in version 0.
+                versions: struct.pack(">hi12h", 35 if version else 0, 4, metadata, 0, 2, handshake, 0, 1,
+                                      versions, 0, 0, authenticate, 0, 0),
+                handshake: struct.pack(">hi", 0, 1) + text(b"SCRAM-SHA-512"),
+                authenticate: struct.pack(">h", 58) + text(
+                    b"Authentication failed during authentication due to invalid credentials"
+                    b" with SASL mechanism SCRAM-SHA-512") + bytes(4)}[key]
+            self.wfile.write(struct.pack(">ii", 4 + len(reply), request) + reply)
 
 
 class Kafka(scenarios.EveryBroker, support.RelayTest):
@@ -102,6 +126,16 @@ class Kafka(scenarios.EveryBroker, support.RelayTest):
         self.sql(self.insert_events(0, 3, keys=1))
         self.assertIn("authorization failed", self.drain())
         self.assertEqual([int(body) for body in self.bodies()], [0, 1, 2])
+
+    def test_an_old_librdkafka_is_named_if_scram_fails(self):
+        broker = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), RefusesScram))
+        threading.Thread(target=broker.serve_forever).start()
+        self.addCleanup(broker.shutdown)
+        is_old = ctypes.CDLL("librdkafka.so.1").rd_kafka_version() < 0x02060100
+        self.expect_failure(
+            "install librdkafka 2.6.1" if is_old else "invalid credentials",
+            f"kafka://app:hunter2@127.0.0.1:{broker.server_address[1]}?sasl.mechanism=SCRAM-SHA-512",
+            timeout="2s")
 
     def test_properties_cannot_weaken_the_guarantees(self):
         self.expect_failure("sets the property acks", self.url + "?acks=0")

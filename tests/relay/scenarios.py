@@ -43,7 +43,7 @@ class EveryBroker:
 
         self.assertTrue(received_by_server())
         self.assertFalse(received_by_server("--ca-file", f"{folder}/other-ca.pem"))
-        self.expect_failure("name is empty", self.url, "--ca-file", "")
+        self.expect_failure("value is empty", self.url, "--ca-file", "")
 
     def test_a_message_has_the_key_headers_and_trace_of_its_job(self):
         self.push("zoë", "a\r\nb", headers=json.dumps({"traceparent": TRACE, "n": 1}))

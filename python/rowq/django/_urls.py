@@ -21,6 +21,17 @@ _CLIENT_OPTIONS = {
     "server_side_binding",
 }
 
+# The members of a MySQL database's OPTIONS that take the place of a setting.
+_MYSQL_OPTIONS = {
+    "db": "NAME",
+    "database": "NAME",
+    "user": "USER",
+    "passwd": "PASSWORD",
+    "password": "PASSWORD",
+    "host": "HOST",
+    "port": "PORT",
+}
+
 
 def following_tests(url: str, connection: Any) -> str:
     """A URL from the settings must not lead a test to the real database."""
@@ -42,6 +53,7 @@ def url_of(connection: Any) -> str:
         return f"sqlite:{quote(os.path.abspath(given['NAME']))}"
     if connection.vendor not in ("postgresql", "mysql"):
         raise ConfigError(f"rowq does not support {connection.vendor}: set the option DATABASE")
+    given = (_with_mysql_options if connection.vendor == "mysql" else _without_overridden)(given)
     user, password, name = (
         quote(given[key] or "", safe="") for key in ("USER", "PASSWORD", "NAME")
     )
@@ -51,6 +63,21 @@ def url_of(connection: Any) -> str:
         {key: value for key, value in query.items() if value not in ("", None)}, quote_via=quote
     )
     return f"{connection.vendor}://{login}{address}/{name}?{parameters}".removesuffix("?")
+
+
+def _with_mysql_options(given: dict[str, Any]) -> dict[str, Any]:
+    """On MySQL, Django lets OPTIONS override the other settings."""
+    options = given["OPTIONS"]
+    return given | {
+        setting: options[key] for key, setting in _MYSQL_OPTIONS.items() if key in options
+    }
+
+
+def _without_overridden(given: dict[str, Any]) -> dict[str, Any]:
+    """On PostgreSQL, Django prefers USER and PASSWORD to OPTIONS, where libpq would not."""
+    overridden = [key.lower() for key in ("USER", "PASSWORD") if given[key]]
+    options = {key: value for key, value in given["OPTIONS"].items() if key not in overridden}
+    return given | {"OPTIONS": options}
 
 
 def _postgres_address(given: dict[str, Any]) -> tuple[str, dict[str, Any]]:
@@ -63,7 +90,7 @@ def _postgres_address(given: dict[str, Any]) -> tuple[str, dict[str, Any]]:
 def _mysql_address(given: dict[str, Any]) -> tuple[str, dict[str, Any]]:
     options, host = given["OPTIONS"], given["HOST"] or "localhost"
     query = _mysql_tls(options)
-    if socket := host if host.startswith("/") else options.get("unix_socket"):
+    if socket := options.get("unix_socket") or (host if host.startswith("/") else None):
         return "localhost", query | {"socket": socket}
     return f"{f'[{host}]' if ':' in host else host}:{given['PORT'] or 3306}", query
 

@@ -6,6 +6,7 @@
 #include "features/cron/timing.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/internal/checks.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
@@ -41,6 +42,11 @@ std::optional<Overlap> parse_overlap(std::string_view name) noexcept {
         if (to_string(policy) == name) return policy;
     }
     return std::nullopt;
+}
+
+void check_new_timing(const Schedule& schedule) {
+    if (schedule.cron.empty()) return;
+    detail::cron::CronExpression(schedule.cron).require_same_days_as_cron();
 }
 
 std::vector<RunTime> next_runs(const Schedule& schedule, TimePoint after, std::size_t count) {

@@ -1,9 +1,11 @@
 #include "features/cron/schedule_changes.hpp"
 
+#include "core/engine/publish/push_checks.hpp"
 #include "core/foundation/runtime/deadline.hpp"
 #include "features/cron/definition.hpp"
 #include "features/cron/due_runs.hpp"
 
+#include <rowq/internal/checks.hpp>
 #include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
@@ -43,6 +45,12 @@ const Schedule& readable_schedule(const StoredSchedule& stored) {
 
 bool has_same_timing(const Schedule& a, const Schedule& b) {
     return a.cron == b.cron && a.time_zone == b.time_zone && a.every == b.every;
+}
+
+// What is stored already keeps working, even if it would be refused today.
+void check_new_parts(const Schedule& schedule, const Schedule& stored) {
+    if (schedule.cron != stored.cron) check_new_timing(schedule);
+    if (schedule.queue != stored.queue) check_new_queue_name(schedule.queue);
 }
 
 // A schedule can be paused or replaced although this process cannot read it or lacks its zone.
@@ -128,6 +136,7 @@ ScheduleChange save(
     return until_uncontended([&]() -> std::optional<ScheduleChange> {
         const auto reading = store.find(schedule.name);
         if (reading.found.empty()) {
+            check_new_parts(schedule, {});
             if (!store.insert(schedule, is_declared, Timing(schedule).next(reading.now)))
                 return std::nullopt;
             return ScheduleChange::added;
@@ -138,6 +147,7 @@ ScheduleChange save(
         if (is_overridden ||
             (stored.info.schedule == schedule && stored.declaration == declaration))
             return ScheduleChange::unchanged;
+        check_new_parts(schedule, stored.info.schedule);
         auto next = stored.info.next_run;
         const bool restarts = next && !has_same_timing(stored.info.schedule, schedule);
         auto progress = progress_of(stored, reading.now, restarts ? &schedule : nullptr);

@@ -167,6 +167,7 @@ CronExpression::CronExpression(std::string_view text) {
         weekdays_ = parse_cron_field(weekday_field, fields[4]);
         if (weekdays_[7]) weekdays_.set(0).reset(7);
         either_day_ = (days_ >> 1).count() < 31 && weekdays_.count() < 7;
+        either_day_in_cron_ = !fields[2].starts_with('*') && !fields[4].starts_with('*');
         if (!matches_any_day()) reject_cron("none of its months has such a day, so it never runs");
     } catch (const Error& error) {
         reject_cron(fmt::format(
@@ -178,24 +179,40 @@ CronExpression::CronExpression(std::string_view text) {
 bool CronExpression::matches_any_day() const {
     using namespace std::chrono;
     for (local_days day{2000y / 1 / 1}; day < local_days{2001y / 1 / 1}; day += days(1)) {
-        if (matches_day(day)) return true;
+        if (matches_day(day, either_day_)) return true;
     }
     return false;
 }
 
-bool CronExpression::matches_day(std::chrono::local_days day) const {
+// In 28 years, each date falls on each weekday.
+void CronExpression::require_same_days_as_cron() const {
+    using namespace std::chrono;
+    if (either_day_ == either_day_in_cron_) return;
+    for (local_days day{2000y / 1 / 1}; day < local_days{2028y / 1 / 1}; day += days(1)) {
+        if (matches_day(day, true) == matches_day(day, false)) continue;
+        reject_cron(
+            either_day_
+                ? "cron would run this expression on the days that match both day fields, because one "
+                  "starts with *, but rowq on those that match either. For either, write that field "
+                  "as a range or a list. For both, set one field to *, and test it in the handler"
+                : "cron would run this expression on every day, because a day field lists all days, "
+                  "but rowq only on those of the other day field. Write * for all days");
+    }
+}
+
+bool CronExpression::matches_day(std::chrono::local_days day, bool either_day) const {
     const std::chrono::year_month_day date(day);
     if (!months_[unsigned{date.month()}]) return false;
     const bool is_last = date.day() == (date.year() / date.month() / std::chrono::last).day();
     const bool by_date = days_[unsigned{date.day()}] || (is_last && days_[last_day_bit]);
     const bool by_weekday = weekdays_[std::chrono::weekday(day).c_encoding()];
-    return either_day_ ? by_date || by_weekday : by_date && by_weekday;
+    return either_day ? by_date || by_weekday : by_date && by_weekday;
 }
 
 bool CronExpression::matches(LocalMinute time) const {
     const auto day = std::chrono::floor<std::chrono::days>(time);
     const auto minute = static_cast<std::size_t>((time - day).count());
-    return minutes_[minute % 60] && hours_[minute / 60] && matches_day(day);
+    return minutes_[minute % 60] && hours_[minute / 60] && matches_day(day, either_day_);
 }
 
 LocalMinute CronExpression::next(LocalMinute after) const {
@@ -204,7 +221,7 @@ LocalMinute CronExpression::next(LocalMinute after) const {
     auto day = std::chrono::floor<std::chrono::days>(start);
     auto minute = static_cast<std::size_t>((start - day).count());
     for (;; day += std::chrono::days(1), minute = 0) {
-        if (!matches_day(day)) continue;
+        if (!matches_day(day, either_day_)) continue;
         for (; minute < minutes_per_day; ++minute) {
             if (hours_[minute / 60] && minutes_[minute % 60])
                 return day + std::chrono::minutes(minute);

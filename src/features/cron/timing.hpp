@@ -26,10 +26,15 @@ public:
     [[nodiscard]] bool matches(LocalMinute time) const;
     [[nodiscard]] bool matches_every_hour() const noexcept { return hours_.count() == 24; }
 
+    // Throws `invalid_config` if cron would choose other days. Where both day fields are restricted, one of
+    // them has to match. But cron takes a field for restricted unless it starts with "*", and rowq
+    // if it leaves out a day. Stored expressions keep rowq's rule, so the constructor accepts them.
+    void require_same_days_as_cron() const;
+
 private:
     using Values = std::bitset<60>; // bit n is set if the field matches the value n
 
-    [[nodiscard]] bool matches_day(std::chrono::local_days day) const;
+    [[nodiscard]] bool matches_day(std::chrono::local_days day, bool either_day) const;
     [[nodiscard]] bool matches_any_day() const;
 
     Values minutes_;
@@ -38,6 +43,7 @@ private:
     Values months_;
     Values weekdays_;         // 0 is Sunday
     bool either_day_ = false; // both day fields are restricted, so one of them has to match
+    bool either_day_in_cron_ = false;
 };
 
 // An interval, or a cron expression in a time zone. Reads no clock. Thread safe.

@@ -68,6 +68,19 @@ bool may_reject_a_record(const Error& error) {
            error.cause() != ErrorCause::timeout;
 }
 
+// A PostgreSQL database that is not in UTF-8 refuses the characters that its encoding lacks. These texts
+// have not come from the database, so they may have such. Returns whether it has changed any.
+bool fit_to_encoding(RunRecord& run, const Error& error) {
+    if (error.details().sqlstate != "22P05") return false;
+    bool has_changed = false;
+    for (auto* text : {&run.error, &run.log, &run.worker}) {
+        auto ascii = printable(*text, 1);
+        has_changed |= ascii != *text;
+        *text = std::move(ascii);
+    }
+    return has_changed;
+}
+
 } // namespace
 
 Recorder::Recorder(
@@ -225,6 +238,12 @@ void Recorder::flush(std::chrono::milliseconds time) {
         lock.lock();
         // An outage says nothing about the history. On SQLite, any other writer can cause one.
         if (is_writable_ && ran.error && db::is_outage(*ran.error)) return;
+        if (ran.error && count == 1) {
+            backlog_bytes_ -= content_bytes(backlog_.front());
+            const bool may_fit_now = fit_to_encoding(backlog_.front(), *ran.error);
+            backlog_bytes_ += content_bytes(backlog_.front());
+            if (may_fit_now) continue;
+        }
         error_ = ran.error;
         is_writable_ = !error_;
         if (error_ && (!may_reject_a_record(*error_) || backlog_.size() == 1)) return;

@@ -2,6 +2,7 @@
 
 #include "features/workflow/signals.hpp"
 #include "features/workflow/sql/job_groups.hpp"
+#include "features/workflow/sql/jobs.hpp"
 #include "features/workflow/sql/promises.hpp"
 #include "features/workflow/sql/waits.hpp"
 #include "features/workflow/wake_pass.hpp"
@@ -101,6 +102,37 @@ Rewind plan_rewind(Store& store, Reader reader, const std::string& job, const st
     requeue_signals(store, reader, job, records, rewind.changes);
     cut_wait_short(store, reader, job, rewind.changes);
     return rewind;
+}
+
+// The job's wait only wakes it. Its replay reads the end from the journal, so both must change.
+bool end_sleep(Store& store, const std::string& job, bool dry_run) {
+    const auto& sql = store.statements();
+    const std::vector ids{store.id_of(job)};
+    bool is_asleep = false;
+    store.transact_briefly([&](db::Transaction& in) {
+        Reader reader(store, &in);
+        is_asleep = false;
+        if (reader.read(sql::select_jobs(sql, ids, sql::PromiseLock::exclusive_or_skip)).rows() ==
+            0)
+            return in.finish({});
+        auto waits = reader.waits_and_jobs({job}).waits[job];
+        is_asleep = waits.size() == 1 && waits.front().owner.starts_with(owner::sleep);
+        if (!is_asleep || dry_run) return in.finish({});
+        auto& wait = waits.front();
+        Effects changes;
+        for (auto& record : read_records(store, reader, job)) {
+            if (record.call.type != CallName::Type::sleep || record.until <= store.now()) continue;
+            record.until = store.now();
+            record.version = std::max(store.next_serial(), record.version + 1);
+            std::ranges::move(store.store_record(job, record), std::back_inserter(changes));
+        }
+        wait.until = wait.check_at = store.now();
+        changes.push_back(Store::insert(sql.replace_waits, wait));
+        recheck_job(store, job, changes);
+        return in.finish(claim::effect_calls(changes));
+    });
+    if (is_asleep && !dry_run) resolve_now(store, {owner::of(recheck_prefix, job)});
+    return is_asleep;
 }
 
 Names children_of(Store& store, const Names& job_owners, const std::set<std::string>& family) {

@@ -15,6 +15,9 @@ struct Rewind {
 [[nodiscard]] Rewind plan_rewind(
     Store& store, Reader reader, const std::string& job, const std::string& step);
 
+// Ends the job's sleep now, also for its replays. Returns false if the job is not in a sleep, or is locked.
+[[nodiscard]] bool end_sleep(Store& store, const std::string& job, bool dry_run);
+
 // Returns the jobs and job groups, as owners, that these jobs have pushed or waited for.
 // Leaves out those in `family`, and those for which the handler of a job outside it is waiting.
 [[nodiscard]] Names children_of(

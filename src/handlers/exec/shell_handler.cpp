@@ -6,6 +6,7 @@
 
 #include <rowq/config.hpp>
 #include <rowq/internal/database.hpp>
+#include <rowq/internal/input.hpp>
 #include <rowq/internal/text.hpp>
 #include <rowq/schedule.hpp>
 
@@ -195,7 +196,7 @@ public:
 private:
     [[nodiscard]] static std::optional<Outcome> parse(const std::string& text) try {
         std::string name, delay, rest;
-        std::istringstream(text) >> name >> delay >> rest;
+        std::istringstream(Input::of(text, "ROWQ_OUTCOME").text()) >> name >> delay >> rest;
         if (name == "drop" && delay.empty()) return drop();
         if (name == "snooze" && rest.empty()) return snooze(rowq::parse_duration(delay));
         if (name == "retry_after" && rest.empty()) return retry_after(rowq::parse_duration(delay));

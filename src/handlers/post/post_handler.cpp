@@ -6,14 +6,15 @@
 #include "handlers/usage_error.hpp"
 
 #include <rowq/internal/database.hpp>
+#include <rowq/internal/input.hpp>
 #include <rowq/internal/text.hpp>
 #include <rowq/workflow.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdlib>
-#include <fstream>
-#include <sstream>
 #include <stdexcept>
 #include <utility>
 
@@ -28,11 +29,13 @@ std::chrono::sys_seconds unix_now() {
     return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
 }
 
-std::string read_option_file(const std::string& path, std::string_view what) {
-    std::ostringstream text;
-    if (!(text << std::ifstream(path, std::ios::binary).rdbuf()))
-        throw UsageError(fmt::format("the {} file {} is empty or cannot be read", what, path));
-    return text.str();
+std::vector<std::string> read_option_file(const std::string& path, std::string_view what) try {
+    const auto name = fmt::format("the {} file {}", what, path);
+    auto lines = Input::file(path, name).lines();
+    if (lines.empty()) throw UsageError(name + " is empty");
+    return lines;
+} catch (const Error& error) {
+    throw UsageError(error.what());
 }
 
 std::vector<std::string> read_given_headers(const Config::Handler& options) {
@@ -42,10 +45,8 @@ std::vector<std::string> read_given_headers(const Config::Handler& options) {
             headers.push_back(given);
             continue;
         }
-        std::istringstream lines(read_option_file(given.substr(1), "header"));
-        for (std::string line; std::getline(lines, line);) {
-            if (!line.empty()) headers.push_back(line);
-        }
+        for (auto& line : read_option_file(given.substr(1), "header"))
+            headers.push_back(std::move(line));
     }
     return headers;
 }
@@ -68,7 +69,9 @@ std::set<long> read_retry_statuses(const Config::Handler& options) {
 }
 
 std::optional<Signer> read_signer(const Config::Handler& options) {
-    if (options.secret_file) return Signer(read_option_file(*options.secret_file, "secret"));
+    if (options.secret_file)
+        return Signer(
+            fmt::to_string(fmt::join(read_option_file(*options.secret_file, "secret"), " ")));
     if (!options.secret_env) return std::nullopt;
     // The error omits the name, in case the user has passed the secret in its place.
     const char* secrets = std::getenv(options.secret_env->c_str());
@@ -90,7 +93,10 @@ PostHandler::PostHandler(Config config)
           {config_.options.post.value_or(""), config_.options.ca_file,
            config_.timeout.value_or(default_post_timeout)}) {
     const auto& ca_file = config_.options.ca_file;
-    if (ca_file && read_option_file(*ca_file, "CA").find("CERTIFICATE-----") == std::string::npos)
+    const auto is_pem = [](const std::string& line) {
+        return line.find("CERTIFICATE-----") != std::string::npos;
+    };
+    if (ca_file && std::ranges::none_of(read_option_file(*ca_file, "CA"), is_pem))
         throw UsageError(fmt::format("the CA file {} has no certificate in PEM format", *ca_file));
 }
 

@@ -1,5 +1,6 @@
 // Implements rowq::Admin. Its actions are here; it forwards reports to the other files of this folder.
 #include "core/engine/preflight/topology.hpp"
+#include "core/engine/publish/push_checks.hpp"
 #include "core/foundation/base/uuid.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/foundation/runtime/deadline.hpp"
@@ -116,6 +117,10 @@ CancelResult cancel_job(
     return deletes || effect == Effect::discard ? CancelResult::deleted : CancelResult::finished;
 }
 
+workflow::Store workflow_store(const Target& target) {
+    return {target.connection, clock_at(target), {}, target.table};
+}
+
 // Performs one action on many jobs: checks its arguments and chooses its statements.
 // `source` and `options` must outlive it.
 class BulkActions {
@@ -152,9 +157,10 @@ public:
         select_by_default(JobState::retrying);
         if (!tables_.target().table.has(Role::due_at))
             throw tables_.invalid("the table has no due_at column, so every queued job is due");
-        return run(Event::retry_now, [&](const sql::JobView& view) {
+        const auto retried = run(Event::retry_now, [&](const sql::JobView& view) {
             return sql::retry_statements(view, filter_);
         });
+        return retried + end_sleeps(options_.limit.value_or(INT64_MAX) - retried);
     }
 
     std::int64_t cancel() {
@@ -248,6 +254,27 @@ public:
 private:
     using Event = lifecycle::Event;
 
+    // Only an id selects a sleeping job. A sleep is a part of the job's work, unlike a backoff.
+    std::int64_t end_sleeps(std::int64_t limit) {
+        if (!ids_ || filter_.state || filter_.fingerprint) return 0;
+        auto store = workflow_store(tables_.target());
+        auto named = filter_;
+        named.state = JobState::waiting;
+        std::int64_t ended = 0;
+        workflow::for_each_page(*ids_, [&](auto page) {
+            named.ids = std::vector(page.begin(), page.end());
+            for (const auto& job : read_job_infos(tables_, tables_.view(), named, 0)) {
+                if (ended >= limit ||
+                    !workflow::end_sleep(store, store.key_of(job.first), options_.dry_run))
+                    continue;
+                ++ended;
+                if (options_.dry_run && options_.counted) options_.counted(job.first);
+            }
+        });
+        if (ended > 0 && !options_.dry_run) source_.wake();
+        return ended;
+    }
+
     void require_filter(std::string_view action) const {
         if (!is_unfiltered_) return;
         throw tables_.invalid(fmt::format(
@@ -274,8 +301,8 @@ private:
         const sql::JobView& home = tables_.view();
         if (!home.t.has(Role::queue))
             throw tables_.invalid("the table has no queue column: name no destination queue");
-        if (to.empty() || !is_text_id(to))
-            throw tables_.invalid("the destination must be UTF-8 text, and not empty");
+        if (to.empty()) throw tables_.invalid("the destination must not be empty");
+        check_new_queue_name(to);
         if (to == from)
             throw tables_.invalid(
                 "the destination must be a queue other than the dead-letter queue");
@@ -340,10 +367,6 @@ private:
     std::optional<std::vector<Id>> ids_; // std::nullopt: no job can match; no ids: any id does
     query::Inputs inputs_;
 };
-
-workflow::Store workflow_store(const Target& target) {
-    return {target.connection, clock_at(target), {}, target.table};
-}
 
 std::vector<std::string> redrive_from_step(
     const Source& source, const Id& id, const std::string& step, bool dry_run,

@@ -39,6 +39,14 @@ void require_key_column(const sql::Catalog& catalog, std::string_view table, Ord
         .at(table, "");
 }
 
+// MySQL refuses a user whose grants name single tables, even if the schema exists. If it does not, the
+// creation of the table says so.
+void create_named_schema(control::Schema& schema) try {
+    if (const auto create = schema.statements().create_named_schema()) schema.write(*create);
+} catch (const Error& error) {
+    if (!schema.statements().is_mysql() || error.cause() != ErrorCause::permission_denied) throw;
+}
+
 // A worker would refuse these settings, but only after they have been registered.
 void check_distributed_schema(
     db::Database& database, const sql::ControlSql& control, const TableSpec& table,
@@ -114,6 +122,7 @@ bool init(
     check_distributed_schema(
         database, schema.statements(), TableSpec(sql::init_description(options)),
         options.notify_trigger);
+    if (catalog.columns.empty()) create_named_schema(schema);
     control::prepare_for_creation(schema, table);
     if (!catalog.columns.empty()) check_created(database, options); // before adding any index
     for (const auto& statement : sql::init_ddl(database.kind(), adapted)) schema.write(statement);
@@ -286,6 +295,8 @@ StandardTableSql standard_table_sql(Broker& broker, const StandardTableOptions& 
         detail::control::migration_sql(schema),
         detail::sql::init_ddl(control.kind(), wanted),
         {control.write_registration(settings, false)}};
+    if (const auto create = control.create_named_schema())
+        sql.control_tables.insert(sql.control_tables.begin(), *create);
     sql.control_tables.push_back(control.delete_registration_if_dropped());
     std::ranges::move(
         control.delete_workflows_if_dropped(), std::back_inserter(sql.control_tables));

@@ -32,6 +32,10 @@ Setting attempt_role(Evidence column) {
     return column.initial == "1" ? setting : setting.with("from", 0);
 }
 
+bool is_named_like_attempt(Evidence c) {
+    return c.is_named({"attempt", "attempts", "attemptcount", "tries", "retrycount"});
+}
+
 Setting error_role(Evidence column) {
     const auto setting = role_for("last_error", column);
     return column.max_length ? setting.with("max_length", *column.max_length) : setting;
@@ -229,6 +233,27 @@ private:
         });
     }
 
+    void propose_max_attempts(int limit, const std::string& reason) {
+        proposal_.max_attempts = std::max(limit, 1);
+        proposal_.notes.push_back(fmt::format(
+            "{0} Workers need a limit of {1} attempts. The subscriptions of a TOML file get it from [defaults]. With --exec or --post, pass --max-attempts {1}, and in C++, call max_attempts({1}).",
+            reason, *proposal_.max_attempts));
+    }
+
+    // rowq's limit is that of the worker. In a row with a lower one, the database would refuse the count.
+    void leave_out_bounded_attempts() {
+        for (const auto* c : candidates(is_named_like_attempt)) {
+            if (!c->bound || c->bound->column.empty()) continue;
+            propose_max_attempts(
+                c->bound->highest.value_or(default_max_attempts),
+                fmt::format(
+                    "{} gets no role, because a CHECK constraint keeps it within each row's {}, and a job could not be retried or die beyond that. Each worker counts attempts in memory instead.",
+                    c->name, c->bound->column));
+            std::erase_if(
+                open_, [&](const auto* one) { return one == c || one->name == c->bound->column; });
+        }
+    }
+
     void settle_counters() {
         // An ascending index proves nothing: many are declared without a thought for the direction.
         settle(
@@ -237,18 +262,23 @@ private:
                 return c.shape == Shape::integer && c.descends && c.is_named({"priority"});
             },
             [](Evidence c) { return role_for("priority", c).with("largest_first", true); });
+        leave_out_bounded_attempts();
         // Without a dead status, a high count may be all that marks a job as dead. A number that
         // does not start at 0 may be a limit.
-        settle(
+        const auto* attempt = settle(
             "attempt",
             [&](Evidence c) {
                 const auto first =
                     c.initial.value_or(c.values == std::set<std::string>{"0"} ? "0" : "");
                 return c.shape == Shape::integer && first == "0" && !c.in_predicate &&
                        (has_status("dead") || c.values.size() == c.values.count(first)) &&
-                       c.is_named({"attempt", "attempts", "attemptcount", "tries", "retrycount"});
+                       is_named_like_attempt(c);
             },
             attempt_role);
+        if (attempt != nullptr && attempt->bound && attempt->bound->highest < default_max_attempts)
+            propose_max_attempts(
+                attempt->bound->highest.value(),
+                fmt::format("A CHECK constraint limits {}.", attempt->name));
         if (survey_.catalog().find("unique_slot") != nullptr &&
             settle("unique_key", [](Evidence c) { return c.name == "unique_key"; }) != nullptr)
             std::erase_if(open_, [](const auto* c) {

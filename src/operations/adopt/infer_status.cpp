@@ -51,13 +51,9 @@ std::vector<std::string> map_labels(
         unclear.insert(unclear.end(), pending.begin(), pending.end());
         std::erase_if(pending, [&](const auto& value) { return value != column.initial; });
     }
-    for (const auto& value : found[Meaning::delayed]) {
-        unclear.push_back(value);
-        if (!pending.empty()) pending.push_back(value);
-    }
+    const auto& delayed = found[Meaning::delayed];
     status["pending"] = nullptr;
     if (pending.size() == 1) status["pending"] = pending.front();
-    if (pending.size() > 1) status["pending"] = pending;
     for (const auto& [key, meaning] :
          {std::pair{"running", Meaning::running},
           {"done", Meaning::done},
@@ -74,10 +70,12 @@ std::vector<std::string> map_labels(
     if (!unclear.empty())
         doubts.push_back(
             "Check the meaning of " + shortened(sql::joined(unclear, ", "), 200) + ".");
-    if (pending.size() > 1)
+    // The schedulers of River and Oban lock such rows when they are due, and would wait for a running job.
+    if (!delayed.empty())
         doubts.push_back(
-            "If another program moves due jobs to " + pending.front() +
-            ", list only that as pending, or it may revive jobs that rowq has finished.");
+            "Does another program make the due jobs in " + sql::joined(delayed, ", ") +
+            " pending? If none does, add those values to pending, as a list. If one does, leave "
+            "them out, or it may wait for rowq's locks, or revive jobs that rowq has finished.");
     if (found[Meaning::waiting].empty()) doubts.emplace_back("No value for pending was found.");
     if (found[Meaning::done].empty()) doubts.emplace_back("No value for done was found.");
     if (column.initial && meaning_of(*column.initial) != Meaning::waiting)

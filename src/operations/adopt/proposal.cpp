@@ -176,7 +176,11 @@ std::string toml_line(const Setting& setting) {
 
 std::string format_toml(const Proposal& proposal) {
     const OutputForm form{"#", toml_line, toml_question};
-    return "[[table]]\nname = " + scalar(proposal.table) + form.body(proposal) +
+    const auto defaults =
+        proposal.max_attempts
+            ? fmt::format("[defaults]\nmax_attempts = {}\n\n", *proposal.max_attempts)
+            : "";
+    return defaults + "[[table]]\nname = " + scalar(proposal.table) + form.body(proposal) +
            form.advice(proposal);
 }
 

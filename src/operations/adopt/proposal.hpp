@@ -36,6 +36,7 @@ struct Proposal {
     std::vector<std::string> notes = {};
     std::vector<std::string> indexes = {}; // DDL of the missing indexes
     std::optional<TablePreview> preview = {};
+    std::optional<int> max_attempts = {}; // that workers need in place of the default
 };
 
 // Finds the setting with this key or with its alternative, such as locked_until for locked_at.

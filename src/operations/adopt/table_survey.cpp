@@ -239,6 +239,7 @@ void TableSurvey::read_definitions() {
         column.allowed = sql::enum_labels(column);
         if (column.allowed.empty()) column.allowed = sql::values_allowed_by(checks, column.name);
         column.max_length = sql::length_allowed_by(checks, column.name);
+        column.bound = preflight::attempt_bound(checks, catalog_, column.name);
         column.in_check = sql::mentions_column(sql::check_clauses(checks), column.name);
         column.unique = catalog_.is_unique({column.name});
         for (const auto& index : catalog_.indexes) add_index_evidence(column, index);

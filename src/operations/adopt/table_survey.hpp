@@ -1,6 +1,7 @@
 // Collects the evidence about a table that has no description yet. Draws no conclusions about roles.
 #pragma once
 
+#include "core/engine/preflight/role_checks.hpp"
 #include "core/storage/db/database.hpp"
 #include "core/storage/sql/schema/catalog.hpp"
 
@@ -25,6 +26,7 @@ struct ColumnEvidence : sql::CatalogColumn {
     std::vector<std::string> allowed = {};   // by an enum type or a CHECK constraint
     std::vector<std::string> compared = {};  // the values that index predicates name
     std::optional<int> max_length = {};      // by a CHECK constraint
+    std::optional<preflight::AttemptBound> bound = {};
     bool unique = false;
     bool indexed = false;
     bool in_predicate = false; // of a partial index

@@ -1,5 +1,6 @@
 // Applies a configuration, and parses the values that it shares with the command line.
 #include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/sql/text.hpp"
 #include "operations/config/options.hpp"
 
 #include <rowq/config.hpp>
@@ -7,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
@@ -14,6 +16,57 @@
 namespace rowq {
 
 namespace {
+
+struct Quantity {
+    double count = 0;
+    std::string_view unit;
+};
+
+// Removes a number and the letters after it from the start of `text`. Spaces may follow either.
+// Returns nothing unless the number is finite and not negative.
+std::optional<Quantity> take_quantity(std::string_view& text) {
+    Quantity quantity;
+    const auto number = std::from_chars(text.data(), text.data() + text.size(), quantity.count);
+    if (number.ec != std::errc() || text.starts_with('-') || !std::isfinite(quantity.count))
+        return std::nullopt;
+    const auto take_up_to = [&](std::size_t end) {
+        const auto part = text.substr(0, end);
+        text.remove_prefix(part.size());
+        return part;
+    };
+    take_up_to(static_cast<std::size_t>(number.ptr - text.data()));
+    take_up_to(text.find_first_not_of(' '));
+    quantity.unit = take_up_to(text.find_first_of(" 0123456789"));
+    take_up_to(text.find_first_not_of(' '));
+    return quantity;
+}
+
+// Returns 0 for an unknown unit. Months and years have no fixed length, and "M" could mean either minutes or months.
+double milliseconds_in(std::string_view unit) {
+    constexpr std::array<std::pair<std::string_view, double>, 6> units{
+        {{" ms msec millisecond milliseconds ", 1},
+         {" s sec secs second seconds ", 1e3},
+         {" m min mins minute minutes ", 60e3},
+         {" h hr hrs hour hours ", 3'600e3},
+         {" d day days ", 86'400e3},
+         {" w week weeks ", 604'800e3}}};
+    for (const auto& [names, length] : units) {
+        if (names.find(fmt::format(" {} ", unit)) != std::string_view::npos) return length;
+    }
+    return 0;
+}
+
+// Returns 0 for an unknown unit.
+double bytes_in(std::string_view given) {
+    auto unit = detail::sql::lower(given);
+    if (unit == "b") return 1;
+    if (unit.ends_with('b')) unit.pop_back();
+    const bool is_binary = unit.ends_with('i');
+    if (is_binary) unit.pop_back();
+    const auto power = std::string_view("kmgtpe").find(unit);
+    if (unit.size() != 1 || power == std::string_view::npos) return 0;
+    return std::pow(is_binary ? 1024 : 1000, power + 1);
+}
 
 std::string environment_value(const std::string& name) {
     const char* value = std::getenv(name.c_str());
@@ -100,19 +153,17 @@ const Config::Subscription& Config::subscription(
 }
 
 std::chrono::milliseconds parse_duration(std::string_view text) {
-    double count = 0;
-    const auto number = std::from_chars(text.data(), text.data() + text.size(), count);
-    const std::string_view unit(number.ptr, text.data() + text.size());
-    const double factor = unit == "ms"  ? 1
-                          : unit == "s" ? 1e3
-                          : unit == "m" ? 60e3
-                          : unit == "h" ? 3'600e3
-                          : unit == "d" ? 86'400e3
-                                        : 0;
-    if (number.ec != std::errc() || text.starts_with('-') || factor == 0 || !std::isfinite(count))
-        reject_config_value(text, "is not a duration; write 500ms, 30s, 5m, 2h or 7d");
-    if (count * factor > 3.2e12) reject_config_value(text, "exceeds the limit of about 100 years");
-    return std::chrono::milliseconds(std::llround(count * factor));
+    double total = 0;
+    auto rest = text;
+    do {
+        const auto part = take_quantity(rest);
+        const double length = part ? milliseconds_in(part->unit) : 0;
+        if (!part || length == 0)
+            reject_config_value(text, "is not a duration; write 500ms, 30s, 5m, 2h or 7d");
+        total += part->count * length;
+    } while (!rest.empty());
+    if (total > 3.2e12) reject_config_value(text, "exceeds the limit of about 100 years");
+    return std::chrono::milliseconds(std::llround(total));
 }
 
 BackoffRange parse_backoff(std::string_view text) {
@@ -126,28 +177,25 @@ BackoffRange parse_backoff(std::string_view text) {
 }
 
 std::size_t parse_size(std::string_view text) {
-    double count = 0;
-    const auto number = std::from_chars(text.data(), text.data() + text.size(), count);
-    std::string_view unit(number.ptr, text.data() + text.size());
-    if (unit.ends_with('B')) unit.remove_suffix(1);
-    const double factor = unit == "M"    ? 1e6
-                          : unit == "G"  ? 1e9
-                          : unit == "Mi" ? 0x1p20
-                          : unit == "Gi" ? 0x1p30
-                                         : 0;
-    const double bytes = count * factor;
-    if (number.ec != std::errc() || !(bytes >= 1 && bytes <= static_cast<double>(SIZE_MAX / 2)))
+    auto rest = text;
+    const auto size = take_quantity(rest);
+    const double bytes = size && rest.empty() ? std::round(size->count * bytes_in(size->unit)) : 0;
+    if (bytes < 1 || bytes >= static_cast<double>(SIZE_MAX / 2))
         reject_config_value(text, "is not a size; write 500MB, 2GB or 512MiB");
     return static_cast<std::size_t>(bytes);
 }
 
 Rate parse_rate(std::string_view text) {
     const auto slash = text.find('/');
-    const auto jobs = detail::parse_number<std::int64_t>(text.substr(0, slash));
-    if (!jobs || slash == std::string_view::npos || slash + 1 == text.size())
+    const auto count = text.substr(0, slash);
+    const auto jobs =
+        detail::parse_number<std::int64_t>(count.substr(0, count.find_last_not_of(' ') + 1));
+    const auto start =
+        slash == std::string_view::npos ? slash : text.find_first_not_of(' ', slash + 1);
+    if (!jobs || start == std::string_view::npos)
         reject_config_value(text, "is not a rate; write 100/s, 600/m or 5/10s");
-    std::string period(text.substr(slash + 1));
-    if (period.find_first_of("0123456789") == std::string::npos) period.insert(0, 1, '1');
+    std::string period(text.substr(start));
+    if (milliseconds_in(period) > 0) period.insert(0, 1, '1');
     const Rate rate{*jobs, parse_duration(period)};
     if (rate.jobs < 1 || rate.jobs > max_limit || rate.period.count() < 1 ||
         rate.period > max_rate_period)

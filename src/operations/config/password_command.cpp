@@ -5,6 +5,7 @@
 #include "core/foundation/platform/system.hpp"
 #include "core/foundation/runtime/deadline.hpp"
 
+#include <rowq/internal/input.hpp>
 #include <rowq/log.hpp>
 
 #include <fcntl.h>
@@ -119,7 +120,7 @@ std::string run_password_command(const PasswordCommand& command) {
     if (WEXITSTATUS(status) != 0)
         throw std::runtime_error(
             fmt::format("the password command exited with status {}", WEXITSTATUS(status)));
-    return output.substr(0, output.find_first_of("\r\n"));
+    return Input::of(std::move(output), "the password command's output").next_line().value_or("");
 }
 
 } // namespace rowq::detail::config

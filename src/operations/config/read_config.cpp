@@ -2,14 +2,14 @@
 #include "core/model/table/description.hpp"
 #include "features/cron/definition.hpp"
 #include "operations/config/entry.hpp"
+#include "operations/config/key_depth.hpp"
 #include "operations/config/options.hpp"
 
 #include <rowq/config.hpp>
+#include <rowq/internal/input.hpp>
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 
 namespace rowq::detail::config { namespace {
 
@@ -503,6 +503,7 @@ std::string folder_of(const std::string& file) {
 
 Config read_document(
     const std::string& file, const std::string& folder, std::string_view text) try {
+    check_key_depth(file, text);
     return Reader(file, folder).read(toml::parse(text));
 } catch (const toml::parse_error& error) {
     throw Error(
@@ -514,14 +515,9 @@ Config read_document(
 
 namespace rowq {
 
-// toml::parse_file() seeks, so it cannot read a pipe.
 Config read_config(const std::string& file) {
-    const std::ifstream input(file, std::ios::binary);
-    if (std::error_code error; !input || std::filesystem::is_directory(file, error))
-        throw Error(ErrorCode::invalid_config, file + ": the file is missing or cannot be read");
-    std::ostringstream text;
-    text << input.rdbuf();
-    return detail::config::read_document(file, detail::config::folder_of(file), text.view());
+    const auto text = Input::file(file, "the configuration file " + file).text();
+    return detail::config::read_document(file, detail::config::folder_of(file), text);
 }
 
 Config parse_config(std::string_view text, const std::string& name) {

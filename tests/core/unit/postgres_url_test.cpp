@@ -1,6 +1,7 @@
 // Tests PostgreSQL connection URLs: default libpq options and per-host connection attempts.
 #if ROWQ_WITH_POSTGRES
 
+#include "core/storage/db/postgres/error.hpp"
 #include "core/storage/db/postgres/url.hpp"
 
 #include <gtest/gtest.h>
@@ -34,6 +35,17 @@ TEST(PostgresUrl, adds_keepalive_defaults) {
     EXPECT_EQ(option(own, "tcp_user_timeout"), "5");
     EXPECT_EQ(option(own, "client_encoding"), "UTF8");
     EXPECT_EQ(own.connect_timeout(), 3s);
+}
+
+// A starting worker waits for such a limit.
+TEST(PostgresErrors, of_a_full_pgbouncer_are_a_limit_on_connections) {
+    for (const std::string text :
+         {"no more connections allowed (max_client_conn)",
+          "client connections exceeded (max_db_client_connections)",
+          "client connections exceeded (max_user_client_connections)"})
+        EXPECT_EQ(
+            connect_error("url", "FATAL:  08P01: " + text).cause(),
+            ErrorCause::too_many_connections);
 }
 
 TEST(PostgresUrl, makes_one_attempt_per_host) {

@@ -55,6 +55,7 @@ TEST(Timestamps, are_read_in_their_shorter_forms) {
     EXPECT_EQ(parse_timestamp("2026-11-30T15:04:05"), day + 15h + 4min + 5s);
     EXPECT_EQ(parse_timestamp("2026-11-30 15:04:05.1"), day + 15h + 4min + 5s + 100ms);
     EXPECT_EQ(parse_timestamp("2026-11-30 15:04:05.000001"), day + 15h + 4min + 5s + 1us);
+    EXPECT_EQ(parse_timestamp("2026-11-30 15:04:05.000001999"), day + 15h + 4min + 5s + 1us);
     EXPECT_EQ(parse_timestamp("2026-11-30 15:04:05Z"), day + 15h + 4min + 5s);
     EXPECT_EQ(parse_timestamp("2026-11-30 15:04:05.5+00"), day + 15h + 4min + 5s + 500ms);
     EXPECT_EQ(parse_timestamp("2026-11-30T15:04:05+02:00"), day + 13h + 4min + 5s);
@@ -69,7 +70,7 @@ TEST(Timestamps, reject_malformed_text) {
           "2026-11-30",
           "2026-11-30 15:04",
           "2026-11-30 15:04:05.",
-          "2026-11-30 15:04:05.1234567",
+          "2026-11-30 15:04:05.1234567x",
           "2026-11-30 15:04:05,1",
           "2026-11-30t15:04:05",
           "2026-11-30  15:04:05",

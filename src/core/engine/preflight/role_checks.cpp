@@ -155,6 +155,51 @@ void check_status_constraint(db::Database& database, const TableSpec& table, Fin
     }
 }
 
+// The database would refuse to count the attempt after the bound, so a failing job would never die.
+void check_attempt_constraint(
+    db::Database& database, const TableSpec& table, const sql::Catalog& catalog,
+    Findings& findings) {
+    if (!table.attempt_limits().any() || is_standard_table(catalog)) return;
+    const auto& column = table.column(Role::attempt);
+    const auto bound = attempt_bound(check_constraints(database, table), catalog, column);
+    if (!bound || !bound->highest) return;
+    // A claim that counts stores the number of the next attempt, even for the last.
+    const int limit = *bound->highest - (table.claims_count_attempts() ? table.first_attempt() : 0);
+    if (table.attempt_limits().highest() <= limit) return;
+    findings.push_back(
+        {ErrorCode::schema,
+         fmt::format(
+             "a CHECK constraint keeps column \"{}\" from counting {} attempts, so a failing job would never die",
+             column, table.attempt_limits().highest()),
+         fmt::format(
+             "set max_attempts to {} or less{}", limit,
+             bound->column.empty()
+                 ? ""
+                 : fmt::format(
+                       ", and if a row may have less in \"{}\", leave attempt out of the description",
+                       bound->column))});
+}
+
+// Such a table cannot have the role attempt if its rows' limits differ, and without that role a worker
+// has no limit by default.
+void check_limit_in_rows(
+    db::Database& database, const TableSpec& table, const sql::Catalog& catalog,
+    Findings& findings) {
+    constexpr std::string_view limit_column = "max_attempts";
+    if (table.attempt_limits().any() || catalog.find(limit_column) == nullptr) return;
+    const auto checks = check_constraints(database, table);
+    for (const auto& column : catalog.columns) {
+        const auto bound = attempt_bound(checks, catalog, column.name);
+        if (!bound || bound->column != limit_column) continue;
+        return findings.push_back(
+            {ErrorCode::invalid_config,
+             "the table limits attempts in column \"max_attempts\", which rowq does not read, so a failing job would never die",
+             fmt::format(
+                 "give the worker a limit, as with --max-attempts {}",
+                 bound->highest.value_or(default_max_attempts))});
+    }
+}
+
 // The database compares the values, because the column's type and collation decide what is equal.
 void check_statuses_occur(db::Database& database, const TableSpec& table, Findings& findings) {
     constexpr int rows = 1'000;
@@ -372,7 +417,11 @@ Findings check_content(
         if (column.time.is_epoch) check_epoch_unit(database, table, column, findings);
         if (column.role == Role::status && sql::is_text(*catalog.find(column.name)))
             check_status_constraint(database, table, findings);
+        if (column.role == Role::attempt)
+            check_attempt_constraint(database, table, catalog, findings);
     }
+    if (table.has_dead_state() && !table.has(Role::attempt))
+        check_limit_in_rows(database, table, catalog, findings);
     if (findings.empty() && table.has(Role::status))
         check_statuses_occur(database, table, findings);
     return findings;
@@ -382,6 +431,20 @@ std::vector<std::string> sample_values(
     db::Database& database, const TableSpec& table, std::string_view column, int rows) {
     return read_optional_texts(
         database, sql::select_sample(sql::dialect_for(database.kind()), table, column, rows));
+}
+
+std::optional<AttemptBound> attempt_bound(
+    const std::string& checks, const sql::Catalog& catalog, std::string_view attempt_column) {
+    const auto checked = sql::bound_checked_by(checks, attempt_column);
+    if (!checked) return std::nullopt;
+    AttemptBound bound{parse_number<int>(checked->limit), {}};
+    for (const auto& column : catalog.columns) {
+        if (sql::lower(column.name) == checked->limit)
+            bound = {parse_number<int>(column.default_value.value_or("")), column.name};
+    }
+    if (!bound.highest && bound.column.empty()) return std::nullopt;
+    if (bound.highest && !checked->is_inclusive) --*bound.highest;
+    return bound;
 }
 
 std::string check_constraints(db::Database& database, const TableSpec& table) {

@@ -48,4 +48,13 @@ namespace rowq::detail::preflight {
 // SQL text that includes the CHECK constraints of the table. Empty if they cannot be read.
 [[nodiscard]] std::string check_constraints(db::Database& database, const TableSpec& table);
 
+// What a CHECK constraint allows in an attempt column.
+struct AttemptBound {
+    std::optional<int> highest; // if the limit is in a column, by that column's default
+    std::string column;         // that holds each row's limit; empty for a constant
+};
+// `checks` is the result of check_constraints().
+[[nodiscard]] std::optional<AttemptBound> attempt_bound(
+    const std::string& checks, const sql::Catalog& catalog, std::string_view attempt_column);
+
 } // namespace rowq::detail::preflight

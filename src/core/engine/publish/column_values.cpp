@@ -5,6 +5,8 @@
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/sql/text.hpp"
 
+#include <rowq/internal/checks.hpp>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -182,6 +184,9 @@ Value ColumnValues::job_id(Value given) const {
 
 // The id is the first column of every description.
 std::vector<Value> ColumnValues::of_job(std::vector<Value> encoded) const {
+    std::size_t bytes = 0;
+    for (const auto& value : encoded) bytes += size_of(value) - sizeof value;
+    check_payload_size(bytes);
     if (!row_mode_) check_payload(table_, encoded.at(0));
     if (!row_mode_ && !shape_.id && extra_.empty()) return encoded;
     std::vector<Value> values;

@@ -72,6 +72,7 @@ std::shared_ptr<db::Database> PublisherCore::State::open() const {
 Inserts::Settings PublisherCore::State::check(const PushOptions& options, std::size_t jobs) const {
     const auto& dialect = sql::dialect_for(open()->kind());
     try {
+        check_new_queue_name(options.queue);
         return checked_settings(dialect, table, options.queue, options, jobs, *clock);
     } catch (const Error& error) {
         throw with_context(error, options.queue);

@@ -1,8 +1,20 @@
 #include "core/engine/publish/push_checks.hpp"
 
 #include "core/engine/preflight/config_checks.hpp"
+#include "core/foundation/base/value_conversions.hpp"
+
+#include <rowq/internal/checks.hpp>
 
 #include <fmt/format.h>
+
+void rowq::check_payload_size(std::size_t bytes) {
+    if (bytes <= max_payload_bytes) return;
+    throw Error(
+        ErrorCode::publish,
+        fmt::format(
+            "the payload exceeds {} MiB: store the data elsewhere, and push its location",
+            max_payload_bytes >> 20U));
+}
 
 namespace rowq::detail {
 
@@ -19,6 +31,12 @@ void check_queue_name(const TableSpec& table, std::string_view queue) {
         reject_push("the table has a queue column: specify the queue to publish to");
     if (!table.has(Role::queue) && !queue.empty())
         reject_push("the table has no queue column: omit the queue name");
+}
+
+void check_new_queue_name(std::string_view queue) {
+    if (queue.size() > max_queue_name_bytes || !is_text_id(queue))
+        reject_push(fmt::format(
+            "the queue's name must be UTF-8 text of 1 to {} bytes", max_queue_name_bytes));
 }
 
 void check_destination(const TableSpec& table, bool row_mode) {

@@ -13,6 +13,11 @@ inline constexpr std::chrono::hours max_push_delay(24 * 36'525);
 void check_destination(const TableSpec& table, bool row_mode);
 void check_queue_name(const TableSpec& table, std::string_view queue);
 
+// A queue with a longer name could be neither paused nor limited. Its stored jobs and schedules still
+// run, so this check is only for the name that a caller gives to something new.
+inline constexpr std::size_t max_queue_name_bytes = 255;
+void check_new_queue_name(std::string_view queue);
+
 // Checks the options that `jobs` jobs share. The result refers to `table`.
 [[nodiscard]] Inserts::Settings checked_settings(
     const sql::Dialect& dialect, const TableSpec& table, std::string_view queue,

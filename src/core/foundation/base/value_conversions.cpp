@@ -49,11 +49,13 @@ public:
         return true;
     }
 
-    // Reads one to six fractional digits as microseconds.
+    // Reads fractional digits as microseconds, and drops those after the sixth.
     [[nodiscard]] bool fraction(int& micros) noexcept {
         micros = 0;
         std::size_t count = 0;
-        for (int digit = 0; count < 6 && digits(1, digit); ++count) micros = micros * 10 + digit;
+        for (int digit = 0; digits(1, digit); ++count) {
+            if (count < 6) micros = micros * 10 + digit;
+        }
         for (std::size_t i = count; i < 6; ++i) micros *= 10;
         return count > 0;
     }

@@ -40,6 +40,9 @@ struct AttemptLimits {
     [[nodiscard]] bool any() const { return highest() > 0; }
 };
 
+// Where a table can count attempts and keep dead jobs; see consume::JobPolicies.
+inline constexpr int default_max_attempts = 25;
+
 // No attempt has a higher number.
 inline constexpr int no_attempt = std::numeric_limits<int>::max();
 

@@ -164,6 +164,10 @@ public:
     // Connects if no connection was made yet. Throws `connect`.
     [[nodiscard]] virtual Server server() = 0;
 
+    // Whether the server has MariaDB's setting innodb_snapshot_isolation. Does not connect, and is false
+    // before the first connection.
+    [[nodiscard]] virtual bool has_snapshot_isolation() const noexcept { return false; }
+
     // The most restrictive cluster that any connection has led to, because that connection may still
     // be in use. Does not connect.
     [[nodiscard]] virtual Cluster cluster() const noexcept { return {}; }

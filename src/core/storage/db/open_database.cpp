@@ -4,6 +4,7 @@
 #include "core/storage/db/url.hpp"
 
 #include <rowq/error.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <dlfcn.h>
 #include <fmt/format.h>
@@ -38,6 +39,11 @@ void keep_openssl_during_exit() noexcept {
 
 static std::unique_ptr<Database> open_with_driver(std::string_view url, const Options& options) {
     keep_openssl_during_exit();
+    if (on_one_line(std::string(url)) != url)
+        throw Error(
+            ErrorCode::connect,
+            "the connection URL contains a control character, such as the carriage return of a "
+            "file from Windows: remove it");
     if (options.hooks.password && scheme_of(url) == Scheme::sqlite)
         throw Error(
             ErrorCode::invalid_config,
@@ -69,7 +75,8 @@ static std::unique_ptr<Database> open_with_driver(std::string_view url, const Op
         fmt::format(
             "{}; use postgresql://user@host/database, mysql://user@host/database or "
             "sqlite:file",
-            url.empty() ? "the connection URL is empty" : "unrecognized connection URL"));
+            url.empty() ? "the connection URL is empty"
+                        : "unrecognized connection URL: " + unrecognized_part(url)));
 }
 
 std::unique_ptr<Database> open_database(std::string_view url, const Options& options) {

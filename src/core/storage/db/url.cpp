@@ -78,6 +78,12 @@ Parts split(std::string_view url) {
     return parts;
 }
 
+// What precedes "://". Empty unless that has only the characters of a scheme, so it is safe to show.
+std::string_view scheme_name(std::string_view url) noexcept {
+    const auto name = url.substr(0, url.find_first_of(":/?#@= "));
+    return url.substr(name.size()).starts_with("://") ? name : std::string_view();
+}
+
 bool is_secret(std::string_view key) {
     const std::string name = percent_decoded(key);
     return name == "password" || name == "sslpassword" || name == "oauth_client_secret";
@@ -88,8 +94,8 @@ bool is_secret(std::string_view key) {
 bool is_safe_to_show(std::string_view key) {
     constexpr auto names = std::to_array<std::string_view>(
         {"application_name", "connect_timeout", "dbname", "host", "hostaddr", "pool_mode", "port",
-         "single_writer", "socket", "ssl_ca", "sslmode", "ssl_mode", "target_session_attrs",
-         "user"});
+         "single_writer", "socket", "ssl_ca", "sslmode", "ssl_mode", "ssl-mode",
+         "target_session_attrs", "user"});
     return std::ranges::find(names, key) != names.end();
 }
 
@@ -146,10 +152,21 @@ std::vector<UrlOption> split_options(std::string_view query) {
 }
 
 Scheme scheme_of(std::string_view url) noexcept {
-    if (url.starts_with("postgresql://") || url.starts_with("postgres://")) return Scheme::postgres;
-    if (url.starts_with("mysql://") || url.starts_with("mariadb://")) return Scheme::mysql;
     if (url.starts_with("sqlite:")) return Scheme::sqlite;
-    return Scheme::other;
+    const auto name = scheme_name(url).substr(0, url.find('+'));
+    if (name == "postgresql" || name == "postgres") return Scheme::postgres;
+    return name == "mysql" || name == "mariadb" ? Scheme::mysql : Scheme::other;
+}
+
+std::string unrecognized_part(std::string_view url) {
+    if (url.starts_with("jdbc:")) return "it starts with jdbc:, which is only for Java";
+    if (url.starts_with('"') || url.starts_with('\'')) return "it starts with a quotation mark";
+    if (url.starts_with(' ')) return "it starts with a space";
+    if (url.starts_with("\xEF\xBB\xBF")) return "it starts with a byte order mark";
+    if (const auto name = scheme_name(url); !name.empty())
+        return fmt::format("rowq has no scheme {}://", name);
+    if (url.find('=') < url.find(':')) return "it has the form NAME=VALUE";
+    return "it does not start with a scheme";
 }
 
 std::vector<UrlHost> hosts_of(std::string_view url) {
@@ -274,7 +291,14 @@ ServerUrl::ServerUrl(std::string_view url)
     : redacted_url_(redact(url)), passwords_(passwords_in(url)) {
     if (const std::string why = ambiguity_in(url); !why.empty()) reject(why);
     if (url.find('\0') != none) reject("it contains a zero byte");
+    if (url.ends_with(' ')) reject("it ends with a space; remove it, or write it as %20");
     for (const auto& password : passwords_) remember_password(password);
+}
+
+bool ServerUrl::shows_option(std::string_view key) const {
+    return std::ranges::any_of(split_options(split(redacted_url_).query), [&](const auto& one) {
+        return one.has_value && one.key == key;
+    });
 }
 
 void ServerUrl::reject(std::string_view why) const {

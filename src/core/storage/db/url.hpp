@@ -11,7 +11,10 @@ namespace rowq::detail::db {
 
 enum class Scheme : std::uint8_t { postgres, mysql, sqlite, other };
 
+// Ignores the driver that SQLAlchemy names for a server, as in postgresql+psycopg://.
 [[nodiscard]] Scheme scheme_of(std::string_view url) noexcept;
+// Says why a URL has Scheme::other. Quotes nothing that could be a password.
+[[nodiscard]] std::string unrecognized_part(std::string_view url);
 
 // The percent-decoded parts of scheme://user:password@host:port/path?key=value&... Missing parts
 // are empty. Of several hosts, this is the first.
@@ -78,6 +81,8 @@ public:
     [[nodiscard]] std::string without_passwords(const std::string& text) const {
         return scrub(text, passwords_);
     }
+    // Whether name() has this option, so that an error may name it. Other text may be part of a password.
+    [[nodiscard]] bool shows_option(std::string_view key) const;
     // Throws the `connect` error for an invalid URL.
     [[noreturn]] void reject(std::string_view why) const;
 

@@ -8,6 +8,7 @@
 #include <rowq/error.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <charconv>
@@ -19,7 +20,9 @@ namespace {
 
 class ClientUserSession final : public UserSession {
 public:
-    ClientUserSession(ClientSession& client, Kind kind) noexcept : client_(client), kind_(kind) {}
+    // `database` is needed only for MySQL and MariaDB.
+    ClientUserSession(ClientSession& client, Kind kind, const Database* database = nullptr) noexcept
+        : client_(client), kind_(kind), database_(database) {}
 
     [[nodiscard]] bool in_transaction() const noexcept override {
         return has_own_transaction_ || client_.in_transaction();
@@ -45,13 +48,17 @@ private:
     }
     Result send(const Call& call);
     ClientSession::Result run_in_client(const std::string& text, std::span<const Value> values) {
-        return client_.execute(is_mysql() ? for_any_mysql_session(text) : text, values);
+        if (!is_mysql()) return client_.execute(text, values);
+        // Only a plain insert, which locks no other row, can come before the broker's first connection.
+        return client_.execute(
+            for_any_mysql_session(text, database_->has_snapshot_isolation()), values);
     }
     [[nodiscard]] bool is_mysql() const { return kind_ == Kind::mysql || kind_ == Kind::mariadb; }
     [[nodiscard]] std::string rewritten(const Call& call, std::vector<Value>& values) const;
 
     ClientSession& client_;
     Kind kind_;
+    const Database* database_;
     bool has_own_transaction_ = false; // the client reports only the application's transactions
 };
 
@@ -105,7 +112,7 @@ std::string ClientUserSession::rewritten(const Call& call, std::vector<Value>& v
 
 std::unique_ptr<UserSession> open_user_session(Database& database, const SessionTarget& target) {
     if (target.client != nullptr)
-        return std::make_unique<ClientUserSession>(*target.client, database.kind());
+        return std::make_unique<ClientUserSession>(*target.client, database.kind(), &database);
     if (!target.native && target.tx == nullptr) TxScope::refuse_separate_write(database);
     if (!target.native) return nullptr;
     check_library(target.native->library, library_of(database.kind()));
@@ -131,18 +138,28 @@ void inspect_for_client(
 // NO_BACKSLASH_ESCAPES. MariaDB changes that flag for SET STATEMENT and never restores it. The insert
 // must therefore add to the session's modes: replacing them would open the application's next
 // statement to SQL injection. MySQL's hint accepts only a literal, but leaves the flag as it was.
-std::string for_any_mysql_session(std::string statement) {
+std::string for_any_mysql_session(std::string statement, bool has_snapshot_isolation) {
     if (statement == "BEGIN") return "START TRANSACTION"; // BEGIN opens a block in the mode ORACLE
     if (statement == "COMMIT" || statement == "ROLLBACK") // overrides completion_type
         return statement + " AND NO CHAIN NO RELEASE";
-    constexpr std::string_view verb = "INSERT";
-    if (!statement.starts_with(verb)) return statement;
+    const auto verb = statement.substr(0, statement.find(' '));
+    std::vector<std::string_view> settings;
+    std::string_view hints;
+    if (verb == "INSERT") {
+        settings = {"time_zone = '+00:00'", "sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES')"};
+        hints = " /*+ SET_VAR(time_zone = '+00:00') SET_VAR(sql_mode = 'STRICT_ALL_TABLES') */";
+    } else if (verb == "SELECT") {
+        settings = {"sql_select_limit = 18446744073709551615"};
+        hints = " /*+ SET_VAR(sql_select_limit = 18446744073709551615) */";
+    } else if (verb != "UPDATE" && verb != "DELETE") {
+        return statement;
+    }
+    if (has_snapshot_isolation) settings.emplace_back("innodb_snapshot_isolation = OFF");
+    if (settings.empty()) return statement;
     // Each server takes the other's syntax for a comment.
     return statement.replace(
         0, verb.size(),
-        "/*M! SET STATEMENT time_zone = '+00:00',"
-        " sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES') FOR */ INSERT"
-        " /*+ SET_VAR(time_zone = '+00:00') SET_VAR(sql_mode = 'STRICT_ALL_TABLES') */");
+        fmt::format("/*M! SET STATEMENT {} FOR */ {}{}", fmt::join(settings, ", "), verb, hints));
 }
 
 void reject_user_connection(std::string_view why) {

@@ -74,7 +74,9 @@ void inspect_for_client(
 
 // Makes a statement independent of the settings of a MySQL or MariaDB session, without changing them.
 // An insert uses UTC and strict mode, and BEGIN, COMMIT and ROLLBACK have their standard meaning.
-[[nodiscard]] std::string for_any_mysql_session(std::string statement);
+// A query returns all its rows. Where the server `has_snapshot_isolation`, that is off, because it rolls
+// back the whole transaction when a statement locks a row that is newer than the snapshot.
+[[nodiscard]] std::string for_any_mysql_session(std::string statement, bool has_snapshot_isolation);
 
 // Runs `work` atomically. It joins the application's transaction if there is one. Otherwise it is
 // committed, and conflicts are retried.

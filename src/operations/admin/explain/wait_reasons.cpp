@@ -58,7 +58,8 @@ void add_wait(const Situation& at, Reasons& reasons, const JobWait& wait) {
     if (target.type == WorkflowNode::Type::sleep)
         return reasons.push_back(
             {"sleeping", fmt::format("The job sleeps {}, in its step {}.", period, target.name),
-             "Wait.", known_facts({{"sleep", target.name}, {"until", until}})});
+             "Wait, or end the sleep with rowq retry and the job's id.",
+             known_facts({{"sleep", target.name}, {"until", until}})});
     if (target.type == WorkflowNode::Type::signal)
         return reasons.push_back(
             {"waiting_for_signal",

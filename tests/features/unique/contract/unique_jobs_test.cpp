@@ -83,9 +83,9 @@ protected:
     }
     // Takes the snapshot too.
     void begin(Session& own, const std::string& level) const {
-        // With this setting, the default since 11.6, MariaDB reports conflicts as PostgreSQL does.
+        // With this setting, the default since 11.6.2, MariaDB rolls back a transaction that locks a newer row.
         if (mysql() && !own.rows("SHOW VARIABLES LIKE 'innodb_snapshot_isolation'").empty())
-            own.run("SET innodb_snapshot_isolation = OFF");
+            own.run("SET innodb_snapshot_isolation = ON");
         if (sqlite())
             own.run("BEGIN IMMEDIATE");
         else if (postgres())
@@ -576,6 +576,20 @@ TEST_P(UniqueKeysOnServers, an_old_snapshot_does_not_mistake_a_finished_job) {
     EXPECT_EQ(error && error->cause() == ErrorCause::conflict, postgres());
     own->run("SELECT 1; COMMIT");
     EXPECT_EQ(payloads(), Texts{postgres() ? "d" : "e"});
+}
+
+TEST_P(UniqueKeysOnServers, a_key_that_is_newer_than_the_snapshot_costs_the_caller_nothing) {
+    const auto own = database().connect();
+    session().run("CREATE TABLE orders (n integer)");
+    begin(*own, "REPEATABLE READ");
+    own->run("INSERT INTO orders VALUES (1)");
+    const auto first = push("a");
+    EXPECT_EQ(push_on(*own, "b", OnConflict::keep), (PushResult{first.id, duplicate}));
+    own->run("COMMIT");
+    EXPECT_EQ(session().number("SELECT count(*) FROM orders"), 1);
+    if (!mysql()) return;
+    for (const auto& row : own->rows("SHOW VARIABLES LIKE 'innodb_snapshot_isolation'"))
+        EXPECT_EQ(row.at(1), "ON");
 }
 
 TEST_P(UniqueKeys, are_exact_and_scoped_to_the_queue) {

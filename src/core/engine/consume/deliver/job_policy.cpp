@@ -22,7 +22,8 @@ bool jobs_can_die(const TableSpec& table, const SubscriptionOptions& options) no
 // end with each restart, so they stay short and lead to no limit.
 JobPolicy default_policy(const TableSpec& table, const SubscriptionOptions& options) {
     if (jobs_can_die(table, options) && table.has(Role::attempt) && table.has(Role::due_at))
-        return {.max_attempts = 25, .has_default_limit = true, .backoff = {1s, 24h}};
+        return {
+            .max_attempts = default_max_attempts, .has_default_limit = true, .backoff = {1s, 24h}};
     return {.backoff = {1s, 5min}};
 }
 

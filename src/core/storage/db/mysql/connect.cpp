@@ -133,24 +133,17 @@ public:
 
 // rowq's sessions use UTC, READ COMMITTED and strict mode. A backslash is an ordinary character in
 // literals, as on other databases. wait_timeout is at its maximum of one year, because a session
-// that holds a lock is idle for as long as the handler runs.
+// that holds a lock is idle for as long as the handler runs. The server's safeguards for interactive
+// use would cut results short, or refuse rowq's statements.
 constexpr std::string_view session_settings =
     "SET NAMES utf8mb4; SET SESSION time_zone = '+00:00', sql_mode = 'PIPES_AS_CONCAT,"
     "NO_BACKSLASH_ESCAPES,STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', autocommit = 1, "
-    "completion_type = 0, wait_timeout = 31536000; "
+    "completion_type = 0, wait_timeout = 31536000, sql_select_limit = 18446744073709551615, "
+    "sql_safe_updates = 0, sql_big_selects = 1; "
     "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED";
 constexpr std::string_view mariadb_settings =
     "; SET SESSION idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, "
     "idle_write_transaction_timeout = 0";
-
-// Whether this MariaDB version has innodb_snapshot_isolation, which came with a patch release of
-// each series. It fails every claim that loses a race, and every ack after a lease renewal.
-bool has_snapshot_isolation(unsigned long version) {
-    for (const auto first : {100'618UL, 101'108UL, 110'006UL, 110'105UL, 110'204UL, 110'402UL}) {
-        if (version / 100 == first / 100) return version >= first;
-    }
-    return version >= 110'502;
-}
 
 // Keeps child programs from inheriting the socket, and enables TCP keepalives. They detect a dead
 // peer within 30 seconds and stop firewalls from dropping an idle connection that holds a lock. The
@@ -238,12 +231,22 @@ bool set_up(MYSQL* connection) {
 
 } // namespace
 
+// The setting came with a patch release of each series.
+bool knows_snapshot_isolation(MYSQL* connection) {
+    if (mariadb_connection(connection) == 0) return false;
+    const unsigned long version = mysql_get_server_version(connection);
+    for (const auto first : {100'618UL, 101'108UL, 110'006UL, 110'105UL, 110'204UL, 110'402UL}) {
+        if (version / 100 == first / 100) return version >= first;
+    }
+    return version >= 110'502;
+}
+
+// Snapshot isolation would fail every claim that loses a race, and every ack after a lease renewal.
 std::string mysql_session_setup(MYSQL* connection) {
     std::string text(session_settings);
     if (mariadb_connection(connection) == 0) return text;
     text += mariadb_settings;
-    if (has_snapshot_isolation(mysql_get_server_version(connection)))
-        text += ", innodb_snapshot_isolation = OFF";
+    if (knows_snapshot_isolation(connection)) text += ", innodb_snapshot_isolation = OFF";
     return text;
 }
 

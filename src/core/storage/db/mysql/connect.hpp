@@ -65,6 +65,9 @@ private:
     const MysqlUrl& url, const ConnectHooks& hooks, std::chrono::milliseconds timeout,
     SocketWatchdog& watchdog, SocketGroup* sockets);
 
+// Whether the server has MariaDB's setting innodb_snapshot_isolation.
+[[nodiscard]] bool knows_snapshot_isolation(MYSQL* connection);
+
 // The statements that configure a new or reset session.
 [[nodiscard]] std::string mysql_session_setup(MYSQL* connection);
 

@@ -34,6 +34,7 @@ public:
         if (!url_.single_writer) return {cluster_, WriteRouting::any_node};
         return {cluster_, selector_ ? WriteRouting::one_of_several_hosts : WriteRouting::one_node};
     }
+    bool has_snapshot_isolation() const noexcept override { return has_snapshot_isolation_; }
     ConnectedSession connect() override;
     std::unique_ptr<UserSession> wrap_connection(void* handle) override {
         return wrap_mysql_connection(handle);
@@ -57,6 +58,7 @@ private:
     std::chrono::milliseconds connect_timeout_;
     MysqlShared shared_;
     std::atomic<ClusterKind> cluster_{ClusterKind::none};
+    std::atomic<bool> has_snapshot_isolation_{false};
     std::optional<HostSelector> selector_; // declared last, because it uses the other members
 };
 
@@ -94,6 +96,7 @@ ConnectedSession MysqlServerDatabase::connect() {
     server.major = static_cast<int>(number / 10'000);
     server.minor = static_cast<int>(number / 100 % 100);
     server.version = mysql_get_server_info(handle.get());
+    has_snapshot_isolation_ = knows_snapshot_isolation(handle.get());
     const unsigned long session_id = mysql_thread_id(handle.get());
     auto connection = std::make_unique<MysqlConnection>(std::move(handle), shared_);
     auto session_name = name_mysql_session(*connection, session_id, connect_timeout_);

@@ -32,6 +32,9 @@ struct KnownMysqlError {
 
 KnownMysqlError classify(unsigned number) {
     using enum ErrorCause;
+    constexpr std::string_view needs_dynamic_rows =
+        "an index is too long for the table's row format; set the server's "
+        "innodb_default_row_format to dynamic, and give an existing table ROW_FORMAT = DYNAMIC";
     static constexpr auto known = std::to_array<KnownMysqlError>({
         {ER_LOCK_DEADLOCK, conflict, "the statement was part of a deadlock"},
         {changed_since_read, conflict, "it conflicts with a concurrent transaction"},
@@ -60,6 +63,8 @@ KnownMysqlError classify(unsigned number) {
         {ER_QUERY_INTERRUPTED, other, "it was cancelled or took too long"},
         {mysql_timeout, other, "it was cancelled or took too long"},
         {mariadb_timeout, other, "it was cancelled or took too long"},
+        {ER_INDEX_COLUMN_TOO_LONG, other, needs_dynamic_rows},
+        {ER_TOO_LONG_KEY, other, needs_dynamic_rows},
         {CR_NET_PACKET_TOO_LARGE, other, "it is longer than the server's max_allowed_packet"},
         {ER_NET_PACKET_TOO_LARGE, other, "it is longer than the server's max_allowed_packet"},
     });

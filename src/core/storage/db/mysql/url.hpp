@@ -30,6 +30,7 @@ enum class MysqlTls : std::uint8_t {
 //   connect_timeout=N      in seconds
 //   single_writer=BOOL     true declares that all writes go to one node of a cluster
 //   allow_cleartext_password=BOOL  true reveals the password even to an unverified server
+// The spellings of MySQL's own clients and of SQLAlchemy work too, such as ssl-mode=REQUIRED.
 class MysqlUrl : public ServerUrl {
 public:
     // Throws `connect` if the URL is invalid.
@@ -64,7 +65,7 @@ public:
 
 private:
     void select_host(std::size_t index);
-    void set(std::string_view key, const std::string& value);
+    void set(const std::string& given, const std::string& value);
     [[nodiscard]] unsigned number(std::string_view what, std::string_view text, unsigned max) const;
 };
 

@@ -2,6 +2,7 @@
 // because the handle may not have multi-statement support enabled.
 #include "core/storage/db/drivers.hpp"
 #include "core/storage/db/mysql/bound_statements.hpp"
+#include "core/storage/db/mysql/connect.hpp"
 #include "core/storage/db/mysql/error.hpp"
 #include "core/storage/db/mysql/text_protocol.hpp"
 
@@ -48,6 +49,9 @@ private:
         std::string_view before, std::span<const Call> calls, std::string_view after) override;
     void command(std::string_view text) override { static_cast<void>(send(text, false)); }
     Result send(std::string_view statement, bool commits);
+    [[nodiscard]] std::string for_this_session(std::string_view statement) const {
+        return for_any_mysql_session(std::string(statement), knows_snapshot_isolation(connection_));
+    }
     [[noreturn]] void fail(const MysqlFailure& failure, bool commits) const;
 
     MYSQL* connection_;
@@ -72,7 +76,10 @@ Results MysqlUserSession::execute(
     std::string text;
     for (const Call& call : calls) {
         if (needs_binding(call)) {
-            auto outcome = MysqlBoundStatements().run(connection_, call);
+            const Query query(for_this_session(call.query->text()));
+            Call bound = call;
+            bound.query = &query;
+            auto outcome = MysqlBoundStatements().run(connection_, bound);
             if (const auto* failure = std::get_if<MysqlFailure>(&outcome)) fail(*failure, commits);
             results.push_back(std::get<Result>(std::move(outcome)));
             continue;
@@ -86,7 +93,7 @@ Results MysqlUserSession::execute(
 }
 
 Result MysqlUserSession::send(std::string_view statement, bool commits) {
-    const auto text = for_any_mysql_session(std::string(statement));
+    const auto text = for_this_session(statement);
     if (mysql_real_query(connection_, text.data(), text.size()) == 0)
         if (auto result = read_result(connection_)) return std::move(*result);
     fail(failure_of(connection_), commits);

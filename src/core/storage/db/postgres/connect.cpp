@@ -1,13 +1,16 @@
 #include "core/storage/db/postgres/connect.hpp"
 
+#include "core/foundation/base/unique_handle.hpp"
 #include "core/storage/db/known_passwords.hpp"
 #include "core/storage/db/postgres/error.hpp"
 #include "core/storage/db/postgres/session_settings.hpp"
 
 #include <fmt/format.h>
+#include <netdb.h>
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <cstring>
 #include <utility>
@@ -163,6 +166,68 @@ std::string wait_for_result(PGconn* connection, Deadline deadline) {
     return {};
 }
 
+// libpq moves on from a silent address only in its blocking mode, so each address gets an attempt of its own.
+// Returns none if the host's name is unknown, and then sets `failure`.
+std::vector<PgOptions> for_each_address(
+    const PgOptions& options, std::size_t answering_address, std::string& failure) {
+    const auto host = host_to_resolve(options);
+    if (host.empty()) return {options};
+    addrinfo hints{};
+    hints.ai_socktype = SOCK_STREAM;
+    addrinfo* found = nullptr;
+    if (const int error = getaddrinfo(host.c_str(), nullptr, &hints, &found)) {
+        failure = fmt::format("cannot resolve the host name \"{}\": {}", host, gai_strerror(error));
+        return {};
+    }
+    const UniqueHandle<addrinfo, freeaddrinfo> addresses(found);
+    std::vector<PgOptions> attempts;
+    for (const auto* one = found; one != nullptr; one = one->ai_next) {
+        std::array<char, NI_MAXHOST> address{};
+        getnameinfo(
+            one->ai_addr, one->ai_addrlen, address.data(), NI_MAXHOST, nullptr, 0, NI_NUMERICHOST);
+        auto attempt = options;
+        attempt["hostaddr"] = address.data();
+        if (std::ranges::count(attempts, attempt) > 0) continue;
+        const bool goes_first = std::hash<std::string>()(attempt["hostaddr"]) == answering_address;
+        attempts.insert(goes_first ? attempts.begin() : attempts.end(), std::move(attempt));
+    }
+    return attempts;
+}
+
+// The deadline of the first of `count` attempts, which must all have ended at `end`.
+Deadline deadline_of_first(std::size_t count, Deadline end, const PgShared& shared) {
+    using std::chrono::milliseconds;
+    const auto left = std::chrono::ceil<milliseconds>(end.at - std::chrono::steady_clock::now());
+    const auto limit = shared.url.connect_timeout();
+    return deadline_after(
+        limit ? milliseconds(*limit) : left / static_cast<milliseconds::rep>(count),
+        shared.shutdown);
+}
+
+// Returns null after a failure, and then sets `failure`.
+PgHandle connect_to_host(
+    PgShared& shared, const PgOptions& options, Deadline end, SocketGroup* sockets,
+    std::string& failure) {
+    const auto attempts = for_each_address(options, shared.answering_address, failure);
+    for (std::size_t i = 0; i < attempts.size(); ++i) {
+        const auto deadline = deadline_of_first(attempts.size() - i, end, shared);
+        PgHandle handle =
+            shared.url.needs_proof() ? start_withholding_password(attempts[i]) : start(attempts[i]);
+        std::string problem = handshake(handle.get(), attempts[i], deadline, sockets);
+        if (handle) remember_password(PQpass(handle.get())); // wherever libpq has found it
+        const bool has_answered = problem.empty() || !sqlstate_in(problem).empty();
+        if (has_answered && i > 0)
+            shared.answering_address = std::hash<std::string>()(attempts[i].at("hostaddr"));
+        if (problem.empty())
+            problem = set_up(handle.get(), deadline_of_first(1, end, shared), shared);
+        if (problem.empty()) return handle;
+        abandon(handle);
+        failure += (failure.empty() ? "" : "; ") + without_location(std::move(problem));
+        if (has_answered) break; // the other addresses lead to the same server
+    }
+    return {};
+}
+
 } // namespace
 
 PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout) {
@@ -173,7 +238,6 @@ PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout) {
 
 PgHandle connect_postgres(
     PgShared& shared, std::chrono::milliseconds timeout, const HostRoute& route) {
-    using std::chrono::milliseconds;
     SocketGroup* const sockets = route.sockets.get();
     auto attempts = shared.url.attempts();
     if (sockets != nullptr) attempts = std::vector<PgOptions>(1, attempts.at(route.host));
@@ -184,21 +248,11 @@ PgHandle connect_postgres(
     const Deadline end = deadline_after(timeout, shared.shutdown);
     std::string failures;
     for (std::size_t i = 0; i < attempts.size(); ++i) {
-        const auto left =
-            std::chrono::ceil<milliseconds>(end.at - std::chrono::steady_clock::now());
-        const auto per_host = left / static_cast<milliseconds::rep>(attempts.size() - i);
-        const auto limit = shared.url.connect_timeout();
-        const auto deadline =
-            deadline_after(limit ? milliseconds(*limit) : per_host, shared.shutdown);
-        PgHandle handle =
-            shared.url.needs_proof() ? start_withholding_password(attempts[i]) : start(attempts[i]);
-        std::string failure = handshake(handle.get(), attempts[i], deadline, sockets);
-        if (handle) remember_password(PQpass(handle.get())); // wherever libpq has found it
-        if (failure.empty()) failure = set_up(handle.get(), deadline, shared);
-        if (failure.empty()) return handle;
-        abandon(handle);
-        if (!failures.empty()) failures += "; ";
-        failures += without_location(std::move(failure));
+        const auto deadline = deadline_of_first(attempts.size() - i, end, shared);
+        std::string failure;
+        if (auto handle = connect_to_host(shared, attempts[i], deadline, sockets, failure))
+            return handle;
+        failures += (failures.empty() ? "" : "; ") + failure;
         // Stop after an authentication failure: the other hosts would reject the user too.
         if (sqlstate_in(failures).starts_with("28")) break;
     }

@@ -30,6 +30,8 @@ struct PgShared {
     // are then sent unnamed, and each run is a transaction that applies its own settings.
     std::atomic<PoolMode> pool_mode{url.pool_mode()};
     std::atomic<bool> has_citus{false}; // as the latest connection found it
+    // The hash of the address that has answered when an earlier one of its host had not. It is tried first.
+    std::atomic<std::size_t> answering_address{0};
 
     [[nodiscard]] bool commits_asynchronously() const noexcept { return !has_citus; }
     [[nodiscard]] bool pools_transactions() const noexcept {
@@ -38,8 +40,8 @@ struct PgShared {
 };
 
 // Connects to the selector's host or, without a selector, tries the URL's hosts in order. Each gets
-// the URL's connect_timeout if it has one, otherwise an equal part of the remaining `timeout`. Only
-// the resolver limits DNS lookups. Throws `connect`.
+// the URL's connect_timeout if it has one, otherwise an equal part of the remaining `timeout`. The same
+// goes for the addresses of a host. Only the resolver limits DNS lookups. Throws `connect`.
 //
 // The connection is non-blocking, in pipeline mode, and uses UTC and READ COMMITTED. Behind a
 // transaction pooler, these are set per transaction instead.

@@ -179,9 +179,12 @@ Error connect_error(std::string_view name, std::string text) {
     if (state == "57P03") why = ": the server is starting, stopping or in recovery";
     details.retryable = !state.starts_with("28") && state != "3D000";
     details.cause = cause_of(state);
+    if (state == "53300") details.cause = ErrorCause::too_many_connections;
     // PgBouncer has no SQLSTATE of its own for this.
-    if (state == "53300" || text.find("no more connections allowed") != std::string::npos)
-        details.cause = ErrorCause::too_many_connections;
+    for (const char* refusal : {"no more connections allowed", "client connections exceeded"}) {
+        if (text.find(refusal) != std::string::npos)
+            details.cause = ErrorCause::too_many_connections;
+    }
     // libpq gives no SQLSTATE when target_session_attrs rejects a host.
     for (const char* rejection : {"session is read-only", "server is in hot standby mode"}) {
         if (details.retryable && text.find(rejection) != std::string::npos)

@@ -31,7 +31,8 @@ constexpr std::array planner_limits{
 
 // The other settings that each transaction repeats behind a transaction pooler.
 constexpr std::array per_transaction{
-    Setting{"bytea_output", "hex"}, Setting{"plan_cache_mode", "force_generic_plan"}};
+    Setting{"bytea_output", "hex"}, Setting{"quote_all_identifiers", "off"},
+    Setting{"plan_cache_mode", "force_generic_plan"}};
 
 constexpr std::string_view has_citus = "to_regclass('pg_catalog.pg_dist_partition') IS NOT NULL";
 

@@ -16,12 +16,17 @@ namespace rowq::detail::db {
 
 namespace {
 
-// libpq quotes the URL in parse errors. If it has a password, cuts the message at the first quote.
-std::string parse_error_text(std::string text, bool has_password) {
+// libpq quotes the URL or a part of it in parse errors. If it has a password, cuts the message at the
+// first quote, unless that is the name of an option.
+std::string parse_error_text(std::string text, const ServerUrl& url, bool has_password) {
     while (!text.empty() && text.back() == '\n') text.pop_back();
-    if (!has_password) return text;
     const auto first = text.find('"');
-    return first == std::string::npos ? text : text.substr(0, first) + "...";
+    if (first == std::string::npos) return text;
+    const auto quoted = text.substr(first + 1, text.rfind('"') - first - 1);
+    if (!url.shows_option(quoted)) return has_password ? text.substr(0, first) + "..." : text;
+    if (quoted == "schema" || quoted == "currentSchema" || quoted == "search_path")
+        return text + "; remove it, and name the schema with the table, as in SCHEMA.rowq_jobs";
+    return text + "; the options are those of libpq, such as sslmode";
 }
 
 PgOptions parse(const std::string& url, const ServerUrl& checked) {
@@ -32,7 +37,8 @@ PgOptions parse(const std::string& url, const ServerUrl& checked) {
     if (!parsed) {
         const bool has_password = checked.name() != url || url.find('@') != std::string::npos;
         checked.reject(
-            message == nullptr ? "out of memory" : parse_error_text(message, has_password));
+            message == nullptr ? "out of memory"
+                               : parse_error_text(message, checked, has_password));
     }
     PgOptions options;
     for (const auto* option = parsed.get(); option->keyword != nullptr; ++option)
@@ -159,6 +165,17 @@ std::vector<PgOptions> with_preference(std::vector<PgOptions> attempts) {
 
 } // namespace
 
+std::string host_to_resolve(const PgOptions& options) {
+    const auto host = setting_of(options, "host", "PGHOST");
+    const bool is_one_name =
+        !host.starts_with('@') && host.find_first_of("/,") == std::string::npos;
+    const bool is_left_to_libpq =
+        !setting_of(options, "hostaddr", "PGHOSTADDR").empty() ||
+        !setting_of(options, "service", "PGSERVICE").empty() ||
+        setting_of(options, "load_balance_hosts", "PGLOADBALANCEHOSTS") == "random";
+    return is_one_name && !is_left_to_libpq ? host : "";
+}
+
 PostgresUrl::PostgresUrl(std::string_view url, std::chrono::milliseconds statement_timeout)
     : ServerUrl(url) {
     for (const auto& [key, value] : parts_of(url).options) {
@@ -167,7 +184,8 @@ PostgresUrl::PostgresUrl(std::string_view url, std::chrono::milliseconds stateme
             reject("pool_mode must be session or transaction");
         pool_mode_ = value == "session" ? PoolMode::session : PoolMode::transaction;
     }
-    auto options = parse(without_option(url, "pool_mode"), *this);
+    const auto after_scheme = url.substr(url.find(':'));
+    auto options = parse("postgresql" + without_option(after_scheme, "pool_mode"), *this);
     add_defaults(options, statement_timeout);
     locate_system_certificates(options);
     needs_proof_ = !has_chosen_mode(options) && has_remote_host(options);

@@ -15,6 +15,10 @@ namespace rowq::detail::db {
 
 using PgOptions = std::map<std::string, std::string>;
 
+// Returns the name that libpq would look up for this attempt. Empty if it would not, and where only libpq knows
+// the host or the order of its addresses.
+[[nodiscard]] std::string host_to_resolve(const PgOptions& options);
+
 // How long a connection keeps its server session. A proxy such as PgBouncer may assign another
 // session to each transaction, and pass the previous one on to other clients.
 enum class PoolMode : std::uint8_t { unknown, session, transaction };

@@ -217,7 +217,7 @@ SqliteHandle::SqliteHandle(const SqliteUrl& url, Use use, SqliteLimits limits)
     enforce_foreign_keys(url.foreign_keys);
 }
 
-void SqliteHandle::open(const SqliteUrl& url) {
+void SqliteHandle::open(const SqliteUrl& url) try {
     if (sqlite3_threadsafe() == 0)
         throw cannot_open(name_, "the SQLite library was built without thread safety");
     static_cast<void>(try_to_isolate_locks());
@@ -236,6 +236,13 @@ void SqliteHandle::open(const SqliteUrl& url) {
     sqlite3_db_config(raw, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
     check_opened(add_sqlite_functions(raw));
     timeouts_.attach(raw);
+} catch (const Error& error) {
+    if (!url.text.starts_with("sqlite:///")) throw;
+    throw Error(
+        error.code(),
+        error.text() +
+            "; unlike in SQLAlchemy, sqlite:///PATH is absolute, and sqlite:PATH relative",
+        error.details());
 }
 
 // SQLite opens files lazily, so only a statement shows that this is a readable database.

@@ -78,6 +78,14 @@ SqliteUrl parse_sqlite_url(std::string_view url) {
     const std::size_t question = std::min(rest.find('?'), rest.size());
     const std::string path = decode_path(url, rest.substr(0, question));
     if (path.empty()) reject(url, "names no file; write sqlite:app.db or sqlite::memory:");
+    if (rest.substr(0, question).ends_with(' '))
+        reject(url, "has a space after its path; remove it, or write it as %20");
+    if (path.starts_with("/./") || path.starts_with("/../") || path == "/:memory:")
+        reject(
+            url, fmt::format(
+                     "has an absolute path, which SQLAlchemy would read as a relative one; write "
+                     "sqlite:{}",
+                     rest.substr(1)));
     if (path != ":memory:") {
         std::error_code error;
         parsed.path = std::filesystem::absolute(path, error).string();

@@ -18,6 +18,30 @@ Statement select_distinct_at_ends(const TableSql& t, const Sql& value, int rows)
     return t.statement(at(TableEnd::first) + " UNION " + at(TableEnd::last) + " LIMIT 50");
 }
 
+// In a pattern, "c" stands for the column, "l" for the limit, and "?" for any word.
+std::optional<CheckedBound> bound_in_constraint(
+    std::vector<std::string> words, const std::string& column) {
+    if (std::ranges::count(words, "or") + std::ranges::count(words, "case") > 0) return {};
+    words.insert(words.begin(), "and");
+    words.emplace_back("and");
+    using Pattern = std::vector<std::string_view>;
+    for (const auto& [pattern, is_inclusive] :
+         {std::pair(Pattern{"and", "c", "<", "=", "l", "and"}, true),
+          {{"and", "l", ">", "=", "c", "and"}, true},
+          {{"and", "c", "between", "?", "and", "l", "and"}, true},
+          {{"and", "c", "<", "l", "and"}, false},
+          {{"and", "l", ">", "c", "and"}, false}}) {
+        const auto found = std::ranges::search(
+            words, pattern, [&](const std::string& word, std::string_view part) {
+                return part == "l" || part == "?" || word == (part == "c" ? column : part);
+            });
+        if (!found.empty())
+            return CheckedBound{
+                found.begin()[std::ranges::find(pattern, "l") - pattern.begin()], is_inclusive};
+    }
+    return {};
+}
+
 } // namespace
 
 std::string from_table_end(const TableSql& t, TableEnd end, int rows) {
@@ -55,6 +79,28 @@ Statement select_check_constraints(db::Kind kind, const TableSpec& table) {
         "SELECT CONCAT('CHECK (', check_clause, ')') FROM information_schema.check_constraints NATURAL JOIN information_schema.table_constraints WHERE table_name = " +
         relation +
         " AND table_schema = " + (table.schema().empty() ? "DATABASE()" : literal(table.schema()))};
+}
+
+std::optional<CheckedBound> bound_checked_by(std::string definitions, std::string_view column) {
+    definitions = without_quote_marks(std::move(definitions));
+    std::vector<std::string> words; // of the current constraint, without brackets
+    std::optional<int> depth;       // empty outside a constraint
+    for (const auto token : fragment_tokens(postgres_dialect(), definitions)) {
+        const auto word = lower(token);
+        if (word == "check") {
+            words.clear();
+            depth = 0;
+        } else if (depth && word == "(") {
+            ++*depth;
+        } else if (depth && word == ")") {
+            if (--*depth > 0) continue;
+            depth.reset();
+            if (auto bound = bound_in_constraint(words, lower(column))) return bound;
+        } else if (!is_blank_token(word)) {
+            words.push_back(word);
+        }
+    }
+    return std::nullopt;
 }
 
 std::vector<std::string> values_allowed_by(std::string definitions, std::string_view column) {

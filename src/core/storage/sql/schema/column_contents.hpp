@@ -25,6 +25,15 @@ enum class TableEnd : std::uint8_t { first, last };
 [[nodiscard]] std::vector<std::string> values_allowed_by(
     std::string definitions, std::string_view column);
 
+// The highest value that a CHECK constraint allows in a column.
+struct CheckedBound {
+    std::string limit; // a number or another column's name, in lower case
+    bool is_inclusive = true;
+};
+// Finds "column <= limit" in `definitions`, in any spelling. Ignores constraints that have alternatives.
+[[nodiscard]] std::optional<CheckedBound> bound_checked_by(
+    std::string definitions, std::string_view column);
+
 // Unquotes names, and removes the backslashes that MySQL puts before the quotes of strings.
 [[nodiscard]] std::string without_quote_marks(std::string text);
 

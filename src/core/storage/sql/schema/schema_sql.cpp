@@ -52,6 +52,15 @@ std::string SchemaSql::select_registration() const {
            " WHERE table_name = " + job_table_key();
 }
 
+// On PostgreSQL, IF NOT EXISTS would need the right to create schemas even if this one exists.
+std::optional<std::string> SchemaSql::create_named_schema() const {
+    if (kind_ == db::Kind::sqlite || schema_.empty()) return std::nullopt;
+    if (is_mysql()) return "CREATE SCHEMA IF NOT EXISTS " + dialect_.quote(schema_);
+    return "DO " + literal(fmt::format(
+                       "BEGIN IF to_regnamespace({}) IS NULL THEN CREATE SCHEMA {}; END IF; END",
+                       literal(dialect_.quote(schema_)), dialect_.quote(schema_)));
+}
+
 std::string SchemaSql::grant_reading() const {
     return "GRANT SELECT ON " + qualified(registrations_table);
 }

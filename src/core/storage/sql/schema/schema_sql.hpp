@@ -4,6 +4,8 @@
 
 #include "core/storage/sql/dialect.hpp"
 
+#include <optional>
+
 namespace rowq::detail::sql {
 
 inline constexpr std::string_view migrations_table = "rowq_migrations";
@@ -24,6 +26,9 @@ public:
     // Selects claim, lock_key and job_order.
     [[nodiscard]] std::string select_registration() const;
     [[nodiscard]] std::string grant_reading() const; // without "TO user"
+
+    // Creates the schema that the job table's name has, if it is missing. Empty if the name has none, and on SQLite.
+    [[nodiscard]] std::optional<std::string> create_named_schema() const;
 
     [[nodiscard]] db::Kind kind() const noexcept { return kind_; }
     [[nodiscard]] const std::string& schema() const noexcept { return schema_; }

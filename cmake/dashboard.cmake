@@ -1,7 +1,7 @@
 # The dashboard and the HTTP server: private libraries of the CLI.
 
 if(NOT ROWQ_METRICS)
-    message(FATAL_ERROR "The CLI needs ROWQ_METRICS and the Debian package prometheus-cpp-dev.")
+    rowq_report_missing("The CLI needs ROWQ_METRICS, and prometheus-cpp" "" prometheus-cpp-dev)
 endif()
 rowq_need(Boost Boost::headers libboost-dev CONFIG)
 
@@ -22,8 +22,7 @@ target_link_libraries(rowq_dashboard PUBLIC rowq_http rowq_handlers rowq_metrics
 find_file(ROWQ_CHART_JS chart.min.js DOC "Chart.js 3.9"
     PATHS /usr/share/javascript/chart.js ${PROJECT_SOURCE_DIR}/build/node_modules/chart.js/dist)
 if(NOT ROWQ_CHART_JS)
-    message(FATAL_ERROR "Chart.js was not found. Install the Debian package libjs-chart.js, "
-        "or set ROWQ_CHART_JS to the chart.min.js of Chart.js 3.9.")
+    rowq_report_missing("The chart.min.js of Chart.js 3.9 (ROWQ_CHART_JS)" "" libjs-chart.js)
 endif()
 set(rowq_web ${PROJECT_SOURCE_DIR}/dashboard/web)
 file(GLOB_RECURSE rowq_assets CONFIGURE_DEPENDS

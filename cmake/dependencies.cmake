@@ -1,4 +1,4 @@
-# Finds the library's dependencies. A missing client library only disables its driver.
+# Finds the library's dependencies. A missing client library only disables its driver, except under pip.
 #
 # A target that a parent project has defined takes precedence over the system's library, because a
 # program must not contain two versions of a library.
@@ -17,6 +17,24 @@ function(rowq_find_target variable)
     set(${variable} "" PARENT_SCOPE)
 endfunction()
 
+# Configuring goes on, so that rowq_require_packages() can list everything that is missing.
+function(rowq_report_missing package target debian)
+    set(advice "Install it (on Debian: ${debian})")
+    if(target AND NOT PROJECT_IS_TOP_LEVEL AND NOT SKBUILD)
+        string(APPEND advice ", or define the target ${target} before you add rowq")
+    endif()
+    message(SEND_ERROR "${package} was not found. ${advice}.")
+    set_property(GLOBAL APPEND PROPERTY rowq_missing_packages ${debian})
+endfunction()
+
+function(rowq_require_packages)
+    get_property(missing GLOBAL PROPERTY rowq_missing_packages)
+    if(missing)
+        list(JOIN missing " " missing)
+        message(FATAL_ERROR "rowq needs more packages. On Debian, run:\n  sudo apt install ${missing}")
+    endif()
+endfunction()
+
 set(rowq_driver_modules "")   # the pkg-config modules of the enabled drivers
 set(rowq_driver_targets "")
 macro(rowq_driver option module package)   # rowq_driver(OPTION MODULE DEBIAN_PACKAGE PARENTS_TARGET..)
@@ -26,6 +44,9 @@ macro(rowq_driver option module package)   # rowq_driver(OPTION MODULE DEBIAN_PA
         if(rowq_client)
             list(APPEND rowq_driver_modules ${module})
             list(APPEND rowq_driver_targets ${rowq_client})
+        elseif(SKBUILD)   # pip would hide the warning
+            rowq_report_missing(${module} "" ${package})
+            set(ROWQ_${option} OFF)
         else()
             message(WARNING "ROWQ_${option} is off: ${module} was not found. Install it (on Debian: ${package}) to build this driver.")
             set(ROWQ_${option} OFF)
@@ -36,14 +57,6 @@ endmacro()
 rowq_driver(POSTGRES libpq libpq-dev PostgreSQL::PostgreSQL)
 rowq_driver(MYSQL libmariadb libmariadb-dev unofficial::libmariadb mariadb-connector-c::mariadb-connector-c)
 rowq_driver(SQLITE sqlite3 libsqlite3-dev SQLite3::SQLite3 SQLite::SQLite3)
-
-function(rowq_report_missing package target debian)
-    set(advice "Install it (on Debian: ${debian})")
-    if(NOT PROJECT_IS_TOP_LEVEL)
-        string(APPEND advice ", or define the target ${target} before you add rowq")
-    endif()
-    message(FATAL_ERROR "${package} was not found. ${advice}.")
-endfunction()
 
 # rowq_need(PACKAGE TARGET DEBIAN_PACKAGE FIND_PACKAGE_ARGUMENT..): finds a package unless its target exists.
 macro(rowq_need package target debian)

@@ -3,7 +3,7 @@ cmake_minimum_required(VERSION 3.26)
 project(rowq_python LANGUAGES CXX)
 
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(sqlite3 REQUIRED IMPORTED_TARGET sqlite3)   # rowq links this target too
+pkg_check_modules(sqlite3 IMPORTED_TARGET sqlite3)   # rowq links this target too, and reports if it is missing
 if(ROWQ_BUNDLE)
     # The wheel's SQLite is static and hidden, so that no other copy in the process can take its place.
     # Some systems have only a shared one, which the package then shares with Python or isolates.
@@ -12,6 +12,12 @@ if(ROWQ_BUNDLE)
         set_target_properties(PkgConfig::sqlite3 PROPERTIES
             INTERFACE_LINK_LIBRARIES "${ROWQ_SQLITE_ARCHIVE};m;${CMAKE_DL_LIBS}")
     endif()
+endif()
+
+find_package(Python 3.11 COMPONENTS Interpreter Development.Module ${SKBUILD_SABI_COMPONENT})
+if(NOT Python_FOUND)
+    message(SEND_ERROR "Python's headers were not found. Install them (on Debian: python3-dev).")
+    set_property(GLOBAL APPEND PROPERTY rowq_missing_packages python3-dev)
 endif()
 
 set(ROWQ_PREFIX "" CACHE PATH "An installed static rowq to use. Default: build this checkout")
@@ -25,7 +31,6 @@ else()
     set(cli $<TARGET_FILE:rowq_cli>)
 endif()
 
-find_package(Python 3.11 REQUIRED COMPONENTS Interpreter Development.Module ${SKBUILD_SABI_COMPONENT})
 find_package(fmt REQUIRED)
 find_package(nanobind CONFIG REQUIRED)
 

@@ -67,13 +67,14 @@ class Clients:
 class Postgres(Clients, support.Postgres):
     def test_the_tutorial_for_node(self):
         folder = support.ROOT / "examples/resident/node"
-        self.rowq("owner", "init", "--with", "trigger")
+        self.rowq("owner", "init", "--table", "jobs.rowq_jobs", "--with", "trigger")
         for status in 0, 1:  # `pg` is installed beside the other examples
             signed_up = support.run(
                 "node", "--input-type=module", "-e", (folder / "sign_up.mjs").read_text(), "-", EMAIL, check=False,
                 cwd=support.ROOT / "examples/clients", env={**os.environ, "ROWQ_DB": self.urls["owner"]})
             self.assertEqual(signed_up.returncode, status, signed_up.stderr)
-        work = self.rowq("owner", "work", "--exec", f"node {folder}/shop_worker.mjs", "--resident", "--drain")
+        work = self.rowq(
+            "owner", "work", "--table", "jobs.rowq_jobs", "--exec", f"node {folder}/shop_worker.mjs", "--resident", "--drain")
         self.assertEqual(work.stdout, f"Welcome, {EMAIL}\nThree tips for {EMAIL}\n")
 
     def test_events_signals_and_results(self):

@@ -1,7 +1,8 @@
 // @ts-check
 // A client of rowq's handler protocol, for `rowq work --exec 'node worker.mjs' --resident`.
 // Version 1.0.0-rc.2, which is the release of rowq that this file comes from.
-// Copy this file into your project. It needs Node.js 18, and its comments give TypeScript the types.
+// Install this folder with `npm pack`, or copy this file. It needs Node.js 18.
+// tools/node-types writes rowq.d.mts from its comments.
 // docs/reference/handler-protocol.md describes the messages and their options.
 import net from "node:net";
 import { inspect, types } from "node:util";
@@ -10,7 +11,7 @@ import { inspect, types } from "node:util";
 /** @typedef {string | Uint8Array} Bytes */
 /** @typedef {string | number | bigint} Key A number stands for its text, so 7 and "7" are one key. */
 /** @typedef {{key?: Key, max_attempts?: number, backoff?: Duration, max_backoff?: Duration}} StepOptions */
-/** @typedef {{id: string, state: string, value?: Buffer, error: string}} JobResult */
+/** @typedef {{id: string, state: string, value: Buffer | undefined, error: string}} JobResult */
 /**
  * @typedef {{payload: Bytes, kind?: string, queue?: string, priority?: number, delay?: Duration,
  *     due_at?: number, expires?: Duration, partition_key?: Key, headers?: string, unique_key?: Key,
@@ -176,7 +177,7 @@ export class Job {
     /**
      * Waits for the first of several things. Returns undefined after the timeout.
      * @param {string} name @param {{events?: string[], signals?: string[], jobs?: string[], timeout?: Duration}} targets
-     * @returns {Promise<{winner: "event" | "signal" | "job", name: string, value?: Buffer} | undefined>}
+     * @returns {Promise<{winner: "event" | "signal" | "job", name: string, value: Buffer | undefined} | undefined>}
      */
     async waitForAny(name, targets) {
         checked(targets, ["events", "signals", "jobs", "timeout"], "waitForAny()");
@@ -250,7 +251,8 @@ export class Job {
         const follow = async (reply) => {
             results = reply.results ?? results;
             const attempts = reply.attempt.map(async (/** @type {number} */ index) => {
-                const [type, members] = await reportOf(() => this.#worker.finish(steps[index]));
+                const step = /** @type {() => any} */ (steps[index]);
+                const [type, members] = await reportOf(() => this.#worker.finish(step));
                 const next = await this.call(type, { ...members, index });
                 if (type === "halt") throw new RowqError("job_failure", members.error);
                 await follow(next);
@@ -373,7 +375,8 @@ class Worker {
         const job = (this.#job = new Job(this, message, this.#stop.signal));
         let report;
         try {
-            const value = await this.finish(() => this.#handlers[message.handler](job));
+            const handlers = /** @type {any} */ (this.#handlers); // rowq sends only the kinds that it has
+            const value = await this.finish(() => handlers[message.handler](job));
             report = { outcome: "ack", ...(message.keeps_result ? describeResult(value) : {}) };
         } catch (error) {
             const [outcome, delay, text, details] = describeError(error);
@@ -431,7 +434,8 @@ function checked(options, known, owner) {
     return options;
 }
 
-/** Says what JSON would turn into something else, and how to convert it. @param {any} value */
+/** Says what JSON would turn into something else, and how to convert it.
+ * @param {any} value @returns {string | undefined} */
 function lossOf(value) {
     if (types.isMap(value)) return "a Map: use Object.fromEntries(map)";
     if (types.isSet(value)) return "a Set: use [...set]";

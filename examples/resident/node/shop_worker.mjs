@@ -1,5 +1,5 @@
 // The worker of docs/tutorials/node.md.
-import { work } from "./rowq.mjs";
+import { work } from "rowq";
 
 await work({
     async welcome(job) {

@@ -8,7 +8,7 @@ try {
     await client.query("CREATE TABLE IF NOT EXISTS users (email text PRIMARY KEY)");
     await client.query("BEGIN");
     await client.query(
-        "INSERT INTO rowq_jobs (queue, kind, payload) VALUES ('default', 'welcome', $1)",
+        "INSERT INTO jobs.rowq_jobs (queue, kind, payload) VALUES ('default', 'welcome', $1)",
         [JSON.stringify({ email })]);
     await client.query("INSERT INTO users (email) VALUES ($1)", [email]);
     await client.query("COMMIT");

@@ -209,7 +209,7 @@ Push read_push(const nb::list& jobs) {
     Push push;
     for (const auto item : jobs) {
         const Fields read(item);
-        check_payload_size(nb::len(item["payload"])); // before the text is copied
+        check_payload_size(nb::len(nb::object(item["payload"]))); // before the text is copied
         auto& [payload, options] = push.emplace_back();
         read("payload", payload)("queue", options.queue)("kind", options.kind)(
             "priority", options.priority);

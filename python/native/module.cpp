@@ -574,6 +574,7 @@ void define_options(nb::module_& module) {
         .def("places", &places_in);
     module.def("check_limit", [](const nb::dict& limit) { read_limit(limit); });
     module.def("parse_size", &parse_size);
+    module.def("milliseconds_of", [](std::string_view text) { return parse_duration(text).count(); });
 }
 
 void define_engine(nb::module_& module) {

@@ -4,7 +4,6 @@ import argparse
 import dataclasses
 import importlib
 import os
-import re
 import signal
 import sys
 import threading
@@ -48,11 +47,18 @@ def worker() -> NoReturn:
 
 
 def _duration(text: str) -> float:
-    units = {"ms": 0.001, "": 1, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
-    match = re.fullmatch(r"(\d+(?:\.\d+)?)([a-z]*)", text)
-    if not match or match[2] not in units:
-        raise argparse.ArgumentTypeError("expected a value such as 500ms, 30s or 5m")
-    return float(match[1]) * units[match[2]]
+    """A number alone counts seconds, as everywhere in Python."""
+    try:
+        unit = "s" if text.replace(".", "").isdecimal() else ""
+        return _native.milliseconds_of(text + unit) / 1_000
+    except ConfigError as error:
+        raise argparse.ArgumentTypeError(error) from None
+
+
+def _text(text: str) -> str:
+    if not text:
+        raise argparse.ArgumentTypeError("the value is empty")
+    return text
 
 
 def _size(text: str) -> str:
@@ -94,9 +100,9 @@ def _syntax(option: Option) -> dict[str, Any]:
         case OptionType.CHOICE:
             return {"choices": option.words}
         case OptionType.TEXTS:
-            return {"action": "append", "metavar": "TEXT"}
+            return {"action": "append"} | value("TEXT", _text)
         case OptionType.TEXT:
-            return {"metavar": "TEXT"}
+            return value("TEXT", _text)
 
 
 def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
@@ -108,7 +114,7 @@ def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
     parser.set_defaults(**dataclasses.asdict(WorkerOptions()) | {"queues": []})
     add(
         "--queue",
-        str,
+        _text,
         "NAME",
         "May be repeated. Default: all that the app's tasks name",
         dest="queues",

@@ -1,5 +1,6 @@
 """The options of the configuration file, and their precedence."""
 
+import argparse
 import asyncio
 import contextlib
 import json
@@ -32,6 +33,22 @@ def test_a_file_need_not_describe_the_table(configured, monkeypatch):
     drain(app)
     assert job.result() == 7
     assert Path("own.db").exists()
+
+
+def test_a_file_from_windows(configured):
+    app = configured("\ufeff[defaults]\r\nmax_attempts = 1\r\n")
+    job = app.task(lambda: 1 / 0, kind="k", keep_result=True).push()
+    drain(app)
+    assert job.status().state == "dead"
+
+
+def test_the_flags_of_a_worker_are_read_like_those_of_the_cli(url):
+    for flag in ("--queue", "--listen", "--dead-letter"):
+        assert "the value is empty" in command("rowq-worker", "tasks", flag, "", status=2)
+    parser = argparse.ArgumentParser()
+    rowq.add_worker_arguments(parser)
+    options = parser.parse_args(["--grace", "1 min", "--lease", "1m30s", "--timeout", "1.5"])
+    assert (options.grace, options.lease, options.timeout) == (60, 90, 1.5)
 
 
 @on("postgres", "mariadb")

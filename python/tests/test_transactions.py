@@ -271,6 +271,27 @@ def test_a_cancelled_push_leaves_its_connection_usable(app, url, driver):
     asyncio.run(main())
 
 
+@on("mariadb")
+def test_a_key_that_is_newer_than_the_snapshot_does_not_end_the_transaction(app, url):
+    task = app.external("task").using(unique_key="k")
+    app.external("earlier").push()
+    with pymysql.connect(**mysql_arguments(url)) as own, own.cursor() as cursor:
+        cursor.execute("SET innodb_snapshot_isolation = ON")
+        cursor.execute("SELECT count(*) FROM rowq_jobs")
+        app.external("own").using(connection=own).push()
+        task.push()
+        assert task.using(connection=own).push().outcome == "duplicate"
+        own.commit()
+    assert count() == 3
+
+
+def test_a_payload_has_a_limit(app):
+    app.external("task").push()
+    with pytest.raises(rowq.Error, match="exceeds 64 MiB"):
+        app.external("task").push(text="x" * 2**26)
+    assert count() == 1
+
+
 @on("postgres")
 def test_a_wrong_connection_is_refused(app, url):
     async def main():

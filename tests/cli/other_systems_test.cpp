@@ -89,6 +89,14 @@ TEST_P(OtherServers, the_urls_of_sqlalchemy_and_of_mysqls_clients) {
     EXPECT_PRED_FORMAT2(testing::IsSubstring, "cannot connect", verified.err);
 }
 
+TEST_P(OtherMariadb, a_password_from_a_file_of_windows) {
+    const auto start = url().find(':', url().find("//")) + 1, end = url().find('@');
+    folder.write("password", "\xEF\xBB\xBF" + url().substr(start, end - start) + "\r\n");
+    succeeds(
+        "rowq ls --password-command 'cat password' --db '" +
+        url().replace(start, end - start, "expired") + "'");
+}
+
 TEST_P(OtherServers, init_creates_the_schema_that_the_table_names) {
     const bool is_postgres = GetParam().server == Server::postgres;
     // On MySQL, a schema is a database, which outlives that of the test.

@@ -228,6 +228,8 @@ TEST_P(TypedInput, a_refused_url_names_its_fault) {
              {"mysql://u:hunter2@localhost/d?useSSL=true", "remove useSSL"},
              {"mysql://u@localhost/d?hunter2", "has an option other than"}})
         is_refused("rowq init --db '" + url + "'", cause);
+    is_refused("rowq work --post 'http://localhost/\r'", "control character");
+    succeeds("rowq init --db \"sqlite:/./$PWD/absolute.db\"");
     EXPECT_EQ(succeeds("find . -name 'app.db*'"), "") << "no database was created";
 }
 

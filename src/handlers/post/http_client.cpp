@@ -4,6 +4,7 @@
 #include "handlers/usage_error.hpp"
 
 #include <rowq/internal/certificates.hpp>
+#include <rowq/internal/text.hpp>
 
 #include <curl/curl.h>
 #include <fmt/format.h>
@@ -100,6 +101,9 @@ auto curl_list_of(std::span<const std::string> lines) {
 void check_post_url(const std::string& url) {
     if (!url.starts_with("http://") && !url.starts_with("https://"))
         throw UsageError("the URL to post to must start with http:// or https://");
+    if (on_one_line(url) != url)
+        throw UsageError(
+            "the URL to post to contains a control character, such as a carriage return: remove it");
     const std::unique_ptr<CURLU, void (*)(CURLU*)> parts(curl_url(), curl_url_cleanup);
     if (const auto code = curl_url_set(parts.get(), CURLUPART_URL, url.c_str(), 0);
         code != CURLUE_OK)

@@ -80,7 +80,8 @@ SqliteUrl parse_sqlite_url(std::string_view url) {
     if (path.empty()) reject(url, "names no file; write sqlite:app.db or sqlite::memory:");
     if (rest.substr(0, question).ends_with(' '))
         reject(url, "has a space after its path; remove it, or write it as %20");
-    if (path.starts_with("/./") || path.starts_with("/../") || path == "/:memory:")
+    if (url.starts_with("sqlite:///") &&
+        (path.starts_with("/./") || path.starts_with("/../") || path == "/:memory:"))
         reject(
             url, fmt::format(
                      "has an absolute path, which SQLAlchemy would read as a relative one; write "

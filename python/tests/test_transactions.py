@@ -273,14 +273,14 @@ def test_a_cancelled_push_leaves_its_connection_usable(app, url, driver):
 
 @on("mariadb")
 def test_a_key_that_is_newer_than_the_snapshot_does_not_end_the_transaction(app, url):
-    task = app.external("task").using(unique_key="k")
+    task = app.external("task").using(unique_key="k", on_conflict="replace")
     app.external("earlier").push()
     with pymysql.connect(**mysql_arguments(url)) as own, own.cursor() as cursor:
         cursor.execute("SET innodb_snapshot_isolation = ON")
         cursor.execute("SELECT count(*) FROM rowq_jobs")
         app.external("own").using(connection=own).push()
         task.push()
-        assert task.using(connection=own).push().outcome == "duplicate"
+        assert task.using(connection=own).push().outcome == "replaced"
         own.commit()
     assert count() == 3
 

@@ -581,12 +581,20 @@ TEST_P(UniqueKeysOnServers, an_old_snapshot_does_not_mistake_a_finished_job) {
 TEST_P(UniqueKeysOnServers, a_key_that_is_newer_than_the_snapshot_costs_the_caller_nothing) {
     const auto own = database().connect();
     session().run("CREATE TABLE orders (n integer)");
-    begin(*own, "REPEATABLE READ");
-    own->run("INSERT INTO orders VALUES (1)");
-    const auto first = push("a");
-    EXPECT_EQ(push_on(*own, "b", OnConflict::keep), (PushResult{first.id, duplicate}));
-    own->run("COMMIT");
-    EXPECT_EQ(session().number("SELECT count(*) FROM orders"), 1);
+    // PostgreSQL cannot lock such a row, so it refuses the other policies.
+    std::vector policies{OnConflict::keep};
+    if (mysql()) policies.insert(policies.end(), {OnConflict::replace, OnConflict::follow});
+    for (const auto policy : policies) {
+        session().run("DELETE FROM jobs");
+        begin(*own, "REPEATABLE READ");
+        own->run("INSERT INTO orders VALUES (1)");
+        push("a");
+        const bool replaces = policy == OnConflict::replace;
+        EXPECT_EQ(push_on(*own, "b", policy).outcome, replaces ? replaced : duplicate);
+        own->run("COMMIT");
+        EXPECT_EQ(payloads(), Texts{replaces ? "b" : "a"});
+    }
+    EXPECT_EQ(session().number("SELECT count(*) FROM orders"), std::ssize(policies));
     if (!mysql()) return;
     for (const auto& row : own->rows("SHOW VARIABLES LIKE 'innodb_snapshot_isolation'"))
         EXPECT_EQ(row.at(1), "ON");

@@ -12,12 +12,13 @@ struct JobSelection {
     std::string state;
     std::optional<std::string> queue;
     std::optional<std::string> kind;
+    std::optional<std::string> partition_key;
     std::optional<std::string> error;
     std::optional<std::string> search;
     std::optional<std::string> fingerprint;
     bool all = false;
 
-    // Adds --queue, --kind, --error, --search, --fingerprint, and --state with a choice of `states`.
+    // Adds --queue, --kind, --partition-key, --error, --search, --fingerprint, and --state with a choice of `states`.
     void add_filters(CLI::App& command, const std::vector<std::string>& states);
     // Adds the positional ids and --all, which exclude each other, the filters and --limit. Call
     // after adding those.

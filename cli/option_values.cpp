@@ -15,6 +15,7 @@ namespace rowq::cli {
 namespace {
 
 constexpr std::array data_operands{"PAYLOAD", "VALUE", "MESSAGE", "COMMAND"};
+constexpr std::array free_texts{"--search", "--error", "--db"}; // a URL has checks of its own
 
 [[noreturn]] void reject_option_value(const std::string& problem) {
     throw Error(ErrorCode::invalid_config, problem);
@@ -30,6 +31,15 @@ std::string as_decimal_integer(const std::string& given, bool is_unsigned) {
             fmt::format("\"{}\" is not a whole decimal number that fits in 64 bits", given));
     if (is_unsigned && *number < 0) reject_option_value("the number must not be negative");
     return std::to_string(*number);
+}
+
+// A value that a script has read from a Windows file looks right in every message, and would name something else.
+void check_invisible_ends(const std::string& given) {
+    if (given.ends_with('\r'))
+        reject_option_value(
+            "the value ends with a carriage return, as lines from Windows do: remove it");
+    if (given.starts_with("\xEF\xBB\xBF"))
+        reject_option_value("the value begins with a byte order mark: remove it");
 }
 
 // Returns the value in a form that CLI11 reads as it was meant.
@@ -55,6 +65,7 @@ void check_option_values(CLI::App& command, const Refuse& refuse) {
         const auto type = described.substr(0, described.find(':'));
         option->transform([name, type, refuse](std::string given) {
             try {
+                if (std::ranges::count(free_texts, name) == 0) check_invisible_ends(given);
                 given = checked_option_value(type, given);
             } catch (const Error& error) {
                 refuse(fmt::format("{}: {}", name, error.text()));

@@ -111,6 +111,7 @@ json AdminJson::of(const JobInfo& job) const {
     json object{{"id", nullptr}, {"queue", job.queue}, {"state", to_string(job.state)}};
     if (job.id) object["id"] = id(*job.id);
     put_text(object, "kind", job.kind);
+    if (job.partition_key) object["partition_key"] = *job.partition_key;
     if (job.attempt) object["attempt"] = *job.attempt;
     if (job.due_at) object["due_at"] = time_text(*job.due_at);
     if (job.failed_at) object["failed_at"] = time_text(*job.failed_at);
@@ -317,6 +318,17 @@ json AdminJson::of(const QueueStats& queue, Timestamp now) {
     }
     if (queue.oldest_due) object["oldest_due_seconds"] = in_seconds(now - *queue.oldest_due);
     if (queue.workers) object["workers"] = *queue.workers;
+    if (queue.held.value > 0) put_count(object, "held", queue.held);
+    return object;
+}
+
+json AdminJson::of(const KeyStats& key) {
+    json object{{"queue", key.queue}, {"partition_key", key.partition_key}};
+    put_count(object, "jobs", key.jobs);
+    if (key.hold) object["hold"] = to_string(*key.hold);
+    if (key.paused_in_all_queues) object["paused_in_all_queues"] = true;
+    if (key.since) object["since"] = time_text(*key.since);
+    if (key.until) object["until"] = time_text(*key.until);
     return object;
 }
 
@@ -381,6 +393,7 @@ json AdminJson::of(const TableInfo& table) {
         {"now", time_text(table.now)},
         {"has_queues", table.has_queues},
         {"has_kinds", table.has_kinds},
+        {"has_partition_keys", table.has_partition_keys},
         {"has_unique_keys", table.has_unique_keys},
         {"has_due_times", table.has_due_times},
         {"has_dead_state", table.has_dead_state},
@@ -411,6 +424,7 @@ json AdminJson::of(const DoctorReport& report) {
 
 nlohmann::json limit_json(const Limit& limit) {
     nlohmann::json object{{"queue", limit.queue}, {"per_partition_key", limit.per_partition_key}};
+    if (limit.partition_key) object["partition_key"] = *limit.partition_key;
     if (limit.concurrency) object["concurrency"] = *limit.concurrency;
     if (!limit.rate) return object;
     object["rate"] = to_string(*limit.rate);

@@ -33,6 +33,7 @@ public:
     [[nodiscard]] static nlohmann::json of(const CancelCounts& result);
     // Inexact counts are listed under "accuracy", as in {"due": "at_least"}.
     [[nodiscard]] static nlohmann::json of(const QueueStats& queue, Timestamp now);
+    [[nodiscard]] static nlohmann::json of(const KeyStats& key);
     [[nodiscard]] static nlohmann::json of(const Activity& activity);
     [[nodiscard]] static nlohmann::json of(const RunStats& stats);
     [[nodiscard]] static nlohmann::json of(const HistorySettings& settings);

@@ -19,9 +19,9 @@ namespace rowq::dashboard {
 namespace {
 
 // All of them are index.html. web/navigation.js has the same list.
-constexpr std::array<std::string_view, 11> page_paths{
-    "/",           "/jobs",      "/job",       "/history", "/kind",  "/errors",
-    "/job-groups", "/job-group", "/schedules", "/workers", "/doctor"};
+constexpr std::array<std::string_view, 12> page_paths{
+    "/",     "/jobs",       "/job",       "/history",   "/kind",    "/errors",
+    "/keys", "/job-groups", "/job-group", "/schedules", "/workers", "/doctor"};
 
 // Trusted Types make the browser refuse innerHTML and the like, so text cannot become markup.
 constexpr const char* content_security_policy =

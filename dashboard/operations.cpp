@@ -10,6 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <map>
 #include <stdexcept>
 #include <utility>
 
@@ -45,7 +46,8 @@ JobFilter filter_of(const json& arguments) {
         .error = text_of(arguments, "error"),
         .search = text_of(arguments, "search"),
         .kind = text_of(arguments, "kind"),
-        .fingerprint = text_of(arguments, "fingerprint")};
+        .fingerprint = text_of(arguments, "fingerprint"),
+        .partition_key = text_of(arguments, "partition_key")};
     if (arguments.contains("ids")) {
         const auto ids = arguments.at("ids").get<std::vector<std::string>>();
         filter.ids = std::vector<Id>(ids.begin(), ids.end());
@@ -111,6 +113,15 @@ json list_queues(const Admin& admin, const json&) {
         {"paused", stats.paused},
         {"more_queues", stats.more_queues},
         {"queues", std::move(queues)}};
+}
+
+json list_keys(const Admin& admin, const json& arguments) {
+    const auto report = admin.keys({text_of(arguments, "queue"), 20});
+    return {
+        {"now", time_text(report.now)},
+        {"largest", to_api_array(report.largest)},
+        {"held", to_api_array(report.held)},
+        {"more_held", report.more_held}};
 }
 
 json get_activity(const Admin& admin, const json& arguments) {
@@ -303,6 +314,37 @@ json list_workers(const Admin& admin, const json&) {
         {"workers", to_api_array(admin.workers())}, {"lost", to_api_array(admin.lost_workers())}};
 }
 
+// The latest run of each schedule among those that the filter selects. Reads only one page of the history.
+std::map<std::string, RunRecord> latest_scheduled_runs(const Admin& admin, RunFilter filter) {
+    std::map<std::string, RunRecord> latest;
+    const auto stop = [](Timestamp) { return false; };
+    for (auto& run :
+         admin.history({.filter = std::move(filter), .limit = 100, .progress = stop}).runs) {
+        if (const auto of = ScheduledRun::from_headers(run.headers))
+            latest.try_emplace(of->schedule, std::move(run));
+    }
+    return latest;
+}
+
+// For a schedule whose last job has not ended yet, or has left the table.
+void add_dead_runs(const Admin& admin, json& schedules) try {
+    const auto dead = latest_scheduled_runs(admin, {.outcomes = {RunOutcome::dead}});
+    for (auto& one : schedules) {
+        const auto found = dead.find(one.at("name").get<std::string>());
+        if (found == dead.end() || one.contains("failed_job")) continue;
+        const auto& [name, run] = *found;
+        const RunFilter later{
+            .queue = run.queue,
+            .kind = run.kind,
+            .outcomes = {RunOutcome::succeeded},
+            .since = run.ended_at};
+        if (!latest_scheduled_runs(admin, later).contains(name))
+            one["failed_job"] = {{"state", "dead"}};
+    }
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::permission_denied) throw;
+}
+
 // Enqueueing can work while every job dies.
 void add_failed_jobs(const Admin& admin, json& schedules) {
     std::vector<Id> ids;
@@ -320,6 +362,7 @@ void add_failed_jobs(const Admin& admin, json& schedules) {
                 one["failed_job"] = {{"state", to_string(job.state)}};
         }
     }
+    add_dead_runs(admin, schedules);
 }
 
 json list_schedules(const Admin& admin, const json& arguments) {
@@ -346,23 +389,42 @@ json run_schedule(const Admin& admin, const json& arguments) {
 
 json run_doctor(const Admin& admin, const json&) { return to_api(admin.doctor()); }
 
-json pause_queue(const Admin& admin, const json& arguments) {
-    return {{"changed", admin.pause(text_of(arguments, "queue"))}};
+json pause_queue(const Admin& admin, const json& arguments) try {
+    PauseOptions options{.partition_key = text_of(arguments, "partition_key")};
+    if (const auto length = text_of(arguments, "for"))
+        options.duration = std::chrono::ceil<std::chrono::milliseconds>(
+            handlers::parse_option("for", parse_duration, *length));
+    return {{"changed", admin.pause(text_of(arguments, "queue"), options)}};
+} catch (const handlers::UsageError& error) {
+    throw invalid_request(error.what());
 }
 
 json resume_queue(const Admin& admin, const json& arguments) {
-    return {{"changed", admin.resume(text_of(arguments, "queue"))}};
+    return {
+        {"changed",
+         admin.resume(text_of(arguments, "queue"), text_of(arguments, "partition_key"))}};
 }
 
-json list_limits(const Admin& admin, const json&) {
+// Thousands of keys may have their own limit, so the list has only the first, unless it is asked for one.
+json list_limits(const Admin& admin, const json& arguments) {
+    constexpr std::size_t max_keys = 100;
+    const auto wanted = text_of(arguments, "partition_key");
     json limits = json::array();
-    for (const auto& status : admin.limits()) limits.push_back(limit_json(status));
-    return {{"limits", std::move(limits)}};
+    std::size_t keys = 0;
+    for (const auto& status : admin.limits()) {
+        const auto& key = status.limit.partition_key;
+        if (wanted ? key == wanted : !key || ++keys <= max_keys)
+            limits.push_back(limit_json(status));
+    }
+    json result{{"limits", std::move(limits)}};
+    if (keys > max_keys) result["more_keys"] = true;
+    return result;
 }
 
 json set_limit(const Admin& admin, const json& arguments) try {
     Limit limit{
         text_of(arguments, "queue").value_or(""), arguments.value("per_partition_key", false)};
+    limit.partition_key = text_of(arguments, "partition_key");
     if (arguments.contains("concurrency"))
         limit.concurrency = arguments.at("concurrency").get<std::int64_t>();
     if (const auto rate = text_of(arguments, "rate"))
@@ -379,7 +441,10 @@ json set_limit(const Admin& admin, const json& arguments) try {
 
 json delete_limit(const Admin& admin, const json& arguments) {
     const auto queue = text_of(arguments, "queue").value_or("");
-    return {{"changed", admin.delete_limit(queue, arguments.value("per_partition_key", false))}};
+    return {
+        {"changed", admin.delete_limit(
+                        queue, arguments.value("per_partition_key", false),
+                        text_of(arguments, "partition_key"))}};
 }
 
 json cancel_job(const Admin& admin, const json& arguments) {
@@ -426,6 +491,7 @@ json run_operation(std::string_view id, LazyAdmin& source, json arguments, Redac
     static constexpr std::pair<std::string_view, Operation> operations[] = {
         {"getInfo", get_info},
         {"listQueues", list_queues},
+        {"listKeys", list_keys},
         {"getActivity", get_activity},
         {"getRunStats", get_run_stats},
         {"getJob", get_job},

@@ -26,18 +26,18 @@ constexpr const char* redacted_mark = "[redacted]";
 // The response fields that hold ids, names, settings and rowq's own constants.
 bool is_safe_response_field(std::string_view name) {
     static const std::set<std::string_view> names{
-        "blocking_job", "check",       "checks",  "claim",   "code",       "cron",  "database",
-        "example",      "fingerprint", "id",      "ids",     "job",        "kind",  "kinds",
-        "last_job",     "missed",      "name",    "outcome", "overlap",    "queue", "queues",
-        "rate",         "relation",    "result",  "server",  "severity",   "state", "table",
-        "time_zone",    "type",        "version", "worker",  "worker_pool"};
+        "blocking_job", "check",       "checks",  "claim",   "code",        "cron",  "database",
+        "example",      "fingerprint", "id",      "ids",     "job",         "kind",  "kinds",
+        "last_job",     "missed",      "name",    "outcome", "overlap",     "queue", "queues",
+        "rate",         "relation",    "result",  "server",  "severity",    "state", "table",
+        "time_zone",    "type",        "version", "worker",  "worker_pool", "hold"};
     return names.contains(name);
 }
 
 bool is_time_response_field(std::string_view name) {
     static const std::set<std::string_view> names{
-        "now",      "minute",       "time",     "since",  "first_seen", "last_seen",  "next_run",
-        "last_run", "last_skipped", "deadline", "oldest", "period",     "searched_to"};
+        "now",      "minute",       "time",     "since",  "first_seen", "last_seen",   "next_run",
+        "last_run", "last_skipped", "deadline", "oldest", "period",     "searched_to", "until"};
     return name.ends_with("_at") || names.contains(name);
 }
 
@@ -233,7 +233,7 @@ void Redaction::admit(json& arguments) {
     const json& filter = arguments.contains("filter") ? arguments.at("filter") : arguments;
     // The fingerprint of a variant covers the quoted values of an error.
     const bool names_variant = filter.value("fingerprint", "").find('-') != std::string::npos;
-    if (filter.contains("search") || filter.contains("key") ||
+    if (filter.contains("search") || filter.contains("key") || filter.contains("partition_key") ||
         ((filter.contains("error") || names_variant) && hides_errors()))
         throw invalid_request(
             "a filter by text could reveal redacted values: filter by fingerprint, kind or queue");

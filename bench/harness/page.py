@@ -102,6 +102,8 @@ def write(folder):
     parts, plots = [_introduction(conditions)], {"overview": _overview(conditions, samples)}
     for name, section in SECTIONS.items():
         parts.append(f"## {section.QUESTION}\n{section.text(samples[name])}")
+        if later := conditions.get("later", {}).get(name):
+            parts.append(f"This section was measured later than the others, {later}.\n")
         plots |= section.plots(samples[name]) if hasattr(section, "plots") else {}
     (folder / "RESULTS.md").write_text("\n".join([*parts, _systems(conditions)]))
     for name, svg in plots.items():

@@ -13,8 +13,6 @@ namespace rowq::bench { namespace {
 
 using namespace std::chrono_literals;
 
-constexpr int partition_keys = 1'000;
-
 StandardTableOptions table_options(const Settings& settings) {
     const auto claim = settings.text("claim"), feature = settings.text("feature");
     StandardTableOptions options;
@@ -52,7 +50,9 @@ void work(const Settings& settings) {
             throw std::runtime_error("the mail server is unavailable");
         for (int step = 0; step < steps; ++step)
             Workflow(job).step(fmt::format("step {}", step), [] { return std::string(100, 'x'); });
-        handle(payload, mean_ms);
+        const auto key = job.partition_key().value_or("");
+        if (key == "trouble: hangs") std::this_thread::sleep_for(24h);
+        handle(payload, mean_ms, !key.starts_with("trouble"));
         if (feature == "results") job.set_result(std::string(100, 'x'));
     };
 
@@ -80,6 +80,8 @@ public:
         : settings_(settings),
           feature_(settings.text("feature")),
           queues_(settings.number("queues", 1)),
+          keys_(settings.number("keys", 1'000)),
+          key_(settings.text("key")),
           broker_(settings.url),
           publisher_(broker_, standard_table(table_options(settings)), queue_name(0)) {}
 
@@ -97,7 +99,7 @@ private:
         PushOptions options{
             .queue = queue_name(number % queues_), .kind = kind_of(settings_, number % queues_)};
         if (feature_ == "order" || feature_ == "fairness")
-            options.partition_key = fmt::format("key {}", number % partition_keys);
+            options.partition_key = key_.empty() ? fmt::format("key {}", number % keys_) : key_;
         if (feature_ == "unique") options.unique_key = fmt::format("key {}", number);
         if (feature_ == "results") options.keep_result = 1h;
         return options;
@@ -105,7 +107,8 @@ private:
 
     const Settings& settings_;
     const std::string feature_;
-    const int queues_;
+    const int queues_, keys_;
+    const std::string key_;
     std::atomic<long> pushes_ = 0;
     Broker broker_;
     const Publisher<std::string> publisher_;

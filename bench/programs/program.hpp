@@ -73,11 +73,13 @@ inline void count_jobs(long jobs = 1) {
 inline std::string new_payload() { return fmt::format(R"({{"pushed": {:.6f}}})", wall_time()); }
 
 // The handler. Unless `mean_ms` is 0, it notes the job's wait, and sleeps for 0.5 to 1.5 times that mean.
-inline void handle(std::string_view payload, int mean_ms) {
+inline void handle(std::string_view payload, int mean_ms, bool notes_wait = true) {
     if (mean_ms == 0) return count_jobs();
     const double now = wall_time();
     const double pushed = std::stod(std::string(payload.substr(payload.find(':') + 1)));
-    write_note(fmt::format("{:.6f} 1 {:.3f}\n", now, 1000 * (now - pushed)));
+    write_note(
+        notes_wait ? fmt::format("{:.6f} 1 {:.3f}\n", now, 1000 * (now - pushed))
+                   : fmt::format("{:.6f} 1\n", now));
     thread_local std::minstd_rand random(std::random_device{}());
     const double factor = std::uniform_real_distribution(0.5, 1.5)(random);
     std::this_thread::sleep_for(Seconds(factor * mean_ms / 1000));

@@ -6,9 +6,9 @@
     plots(samples)        optional: its SVG files, by name
 """
 
-from . import features, fleet, growth, peak, poolers, strategies, workflows
+from . import features, fleet, growth, peak, poolers, strategies, tenants, workflows
 
 SECTIONS = {
     module.__name__.rpartition(".")[2]: module
-    for module in (fleet, peak, strategies, poolers, features, workflows, growth)
+    for module in (fleet, peak, strategies, poolers, features, tenants, workflows, growth)
 }

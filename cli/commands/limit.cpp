@@ -3,6 +3,7 @@
 #include "commands/commands.hpp"
 #include "dashboard/admin_json.hpp"
 #include "handlers/parsing.hpp"
+#include "mistakes.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -22,6 +23,7 @@ namespace {
 struct LimitCommand {
     std::optional<std::string> queue;
     bool per_partition_key = false;
+    std::optional<std::string> partition_key;
     std::optional<std::string> concurrency; // a number or "off"
     std::optional<std::string> rate;        // a rate or "off"
     std::optional<std::int64_t> burst;
@@ -32,6 +34,7 @@ std::string safe_queue_name(const std::string& queue) { return printable(on_one_
 
 std::string limit_subject(const GlobalOptions& globals, const Limit& limit) {
     const auto whole = limit.queue.empty() ? "table " + globals.table : "queue " + limit.queue;
+    if (limit.partition_key) return safe_queue_name("key " + *limit.partition_key + " of " + whole);
     return safe_queue_name(limit.per_partition_key ? "each key of " + whole : whole);
 }
 
@@ -52,7 +55,9 @@ std::vector<std::string> limit_cells(const LimitStatus& status) {
                                                  : "no";
     return {
         limit.queue.empty() ? "-" : safe_queue_name(limit.queue),
-        limit.per_partition_key ? "key" : "queue",
+        limit.partition_key       ? safe_queue_name("key " + *limit.partition_key)
+        : limit.per_partition_key ? "key"
+                                  : "queue",
         limit.concurrency ? std::to_string(*limit.concurrency) : "-",
         limit.concurrency ? std::to_string(status.slots_in_use) : "-",
         limit.rate ? to_string(*limit.rate) : "-",
@@ -66,6 +71,7 @@ void print_limits(const GlobalOptions& globals, const LimitCommand& command, con
     for (const auto& status : admin.limits()) {
         if (command.queue && status.limit.queue != *command.queue) continue;
         if (command.per_partition_key && !status.limit.per_partition_key) continue;
+        if (command.partition_key && status.limit.partition_key != command.partition_key) continue;
         if (globals.json) print_json(dashboard::limit_json(status));
         rows.push_back(limit_cells(status));
     }
@@ -90,7 +96,8 @@ std::optional<std::int64_t> parse_concurrency(const std::string& text) {
 std::optional<Limit> stored_limit(const Admin& admin, const Limit& like) {
     for (const auto& status : admin.limits()) {
         if (status.limit.queue == like.queue &&
-            status.limit.per_partition_key == like.per_partition_key)
+            status.limit.per_partition_key == like.per_partition_key &&
+            status.limit.partition_key == like.partition_key)
             return status.limit;
     }
     return std::nullopt;
@@ -111,6 +118,7 @@ Limit changed_limit(const LimitCommand& command, const Admin& admin, Limit limit
 
 void change_limit(const GlobalOptions& globals, const LimitCommand& command, const Admin& admin) {
     Limit limit{resolve_queue(describe(globals), command.queue), command.per_partition_key};
+    limit.partition_key = command.partition_key;
     if (!command.remove) limit = changed_limit(command, admin, limit);
     const auto subject = limit_subject(globals, limit);
     auto object = dashboard::limit_json(limit);
@@ -119,7 +127,8 @@ void change_limit(const GlobalOptions& globals, const LimitCommand& command, con
         admin.set_limit(limit);
         text = fmt::format("limited {} to {}", subject, limit_values(limit));
     } else {
-        const bool deleted = admin.delete_limit(limit.queue, limit.per_partition_key);
+        const bool deleted =
+            admin.delete_limit(limit.queue, limit.per_partition_key, limit.partition_key);
         object["deleted"] = deleted;
         text = (deleted ? "deleted the limit of " : "there is no limit for ") + subject;
         if (stored_limit(admin, limit))
@@ -129,6 +138,8 @@ void change_limit(const GlobalOptions& globals, const LimitCommand& command, con
         print_json(object);
     else if (!globals.quiet)
         print_line(text);
+    flush_output();
+    if (limit.concurrency || limit.rate) warn_if_unused(globals, admin, command.queue);
 }
 
 void run_limit(const GlobalOptions& globals, const LimitCommand& command) {
@@ -150,10 +161,16 @@ void add_limit(CLI::App& app, const GlobalOptions& globals) {
         "Without a value or --delete, lists the limits. Values that are not given stay as they are.\n"
         "Examples:\n"
         "  rowq limit --queue emails --concurrency 10 --rate 600/m\n"
-        "  rowq limit --queue emails --per-partition-key --concurrency 2");
+        "  rowq limit --queue emails --per-partition-key --concurrency 2\n"
+        "  rowq limit --queue emails --partition-key acme --concurrency 5");
     limit->add_option("--queue", command->queue, "The queue. Default: default, or all in a list");
     limit->add_flag(
         "--per-partition-key", command->per_partition_key, "Limit each partition key separately");
+    limit
+        ->add_option(
+            "--partition-key", command->partition_key,
+            "Give this key its own values, in place of those for each key")
+        ->excludes("--per-partition-key");
     limit->add_option(
         "--concurrency", command->concurrency, "How many jobs may run at once, or off");
     limit->add_option(

@@ -35,6 +35,8 @@ void print_job_table(const std::vector<JobInfo>& jobs, bool payloads, Timestamp 
     const bool workers =
         std::ranges::any_of(jobs, [](const auto& job) { return job.worker.has_value(); });
     const bool kinds = std::ranges::any_of(jobs, [](const auto& job) { return !job.kind.empty(); });
+    const bool keys =
+        std::ranges::any_of(jobs, [](const auto& job) { return job.partition_key.has_value(); });
     const bool errors =
         std::ranges::any_of(jobs, [](const auto& job) { return job.last_error.has_value(); });
     std::vector<std::vector<std::string>> cells;
@@ -43,6 +45,9 @@ void print_job_table(const std::vector<JobInfo>& jobs, bool payloads, Timestamp 
             {job.id ? to_string(*job.id) : "?", job.queue, std::string(to_string(job.state)),
              job.attempt ? std::to_string(*job.attempt) : "-",
              job.due_at ? format_relative_time(*job.due_at - now) : "-"});
+        if (keys)
+            cells.back().insert(
+                cells.back().begin() + 2, shortened(job.partition_key.value_or("-"), max_preview));
         if (kinds)
             cells.back().insert(
                 cells.back().begin() + 2,
@@ -55,6 +60,7 @@ void print_job_table(const std::vector<JobInfo>& jobs, bool payloads, Timestamp 
             cells.back().push_back(job.payload.value_or("") + (job.payload_truncated ? "..." : ""));
     }
     std::vector<std::string> head{"ID", "QUEUE", "STATE", "ATTEMPT", "DUE"};
+    if (keys) head.insert(head.begin() + 2, "KEY");
     if (kinds) head.insert(head.begin() + 2, "KIND");
     if (workers) head.emplace_back("WORKER");
     if (errors) head.emplace_back("LAST ERROR");

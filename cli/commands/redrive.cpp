@@ -44,10 +44,11 @@ void report_jobs_without_origin(
         (command.bulk.dry_run ? moved : 0);
     if (left > 0)
         print_note(
-            globals, fmt::format(
-                         "skipped {} jobs that are locked or whose failure history names no "
-                         "queue; pass --to for those",
-                         left));
+            globals,
+            fmt::format(
+                "skipped {} jobs that are locked or whose failure history names no "
+                "queue; only if {} is a dead letter, and no queue that workers serve, pass --to for those",
+                left, from));
 }
 
 void report_skipped_states(

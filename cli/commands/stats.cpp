@@ -3,7 +3,7 @@
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
 #include "dashboard/admin_json.hpp"
-#include "job_selection.hpp"
+#include "key_output.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -21,13 +21,15 @@ namespace {
 struct StatsCommand {
     bool exact = false;
     bool watch = false;
+    bool keys = false;
+    KeyQuery of_keys;
 };
 
 // The number of unfinished jobs. Empty if it is not known exactly.
 std::optional<std::int64_t> backlog_of(const QueueStats& queue) {
     std::int64_t jobs = 0;
     for (const Count& count :
-         {queue.due, queue.deferred, queue.scheduled, queue.retrying, queue.waiting,
+         {queue.due, queue.held, queue.deferred, queue.scheduled, queue.retrying, queue.waiting,
           queue.running.value_or(Count())}) {
         if (count.accuracy != Count::Accuracy::exact) return std::nullopt;
         jobs += count.value;
@@ -66,20 +68,24 @@ void print_stats_table(const TableStats& stats, const std::optional<TableStats>&
                    return queue.count(state) == Count();
                });
     });
+    const bool has_held =
+        std::ranges::any_of(stats.queues, [](const auto& each) { return each.held.value > 0; });
     std::vector<std::vector<std::string>> cells;
     const auto add_row = [&](const std::string& name, const auto& count_of,
-                             std::optional<Timestamp> oldest_due) {
+                             std::optional<Timestamp> oldest_due, std::string held = "-") {
         cells.push_back({name});
         for (const JobState state : states) {
             const std::optional<Count> count = count_of(state);
             cells.back().push_back(count ? to_string(*count) : "-");
         }
+        if (has_held) cells.back().insert(cells.back().begin() + 2, std::move(held));
         cells.back().push_back(oldest_due ? format_relative_time(*oldest_due - stats.now) : "-");
     };
     for (const auto& queue : stats.queues) {
         add_row(
             queue.queue.empty() ? "-" : queue.queue,
-            [&](JobState state) { return queue.count(state); }, queue.oldest_due);
+            [&](JobState state) { return queue.count(state); }, queue.oldest_due,
+            to_string(queue.held));
         if (live) {
             cells.back().push_back(std::to_string(queue.workers.value_or(0)));
             cells.back().emplace_back(queue.paused ? "yes" : "no");
@@ -104,6 +110,7 @@ void print_stats_table(const TableStats& stats, const std::optional<TableStats>&
     for (const JobState state : states) {
         for (char& c : head.emplace_back(to_string(state))) c = static_cast<char>(std::toupper(c));
     }
+    if (has_held) head.insert(head.begin() + 2, "HELD");
     head.emplace_back("OLDEST DUE");
     if (live) head.insert(head.end(), {"WORKERS", "PAUSED"});
     if (before) head.emplace_back("CHANGE/S");
@@ -118,6 +125,8 @@ void print_stats_notes(const GlobalOptions& globals, const TableStats& stats) {
     if (stats.paused) print_note(globals, "the whole table is paused; \"rowq resume\" ends that");
     if (inexact && !globals.json)
         print_note(globals, "N+ means at least N, and ~N about N; --exact counts every row");
+    if (std::ranges::any_of(stats.queues, [](const auto& each) { return each.held.value > 0; }))
+        print_note(globals, "held jobs wait for their partition key; --keys shows why");
     if (stats.more_queues) print_note(globals, "there may be more queues; --exact lists them all");
 }
 
@@ -137,6 +146,8 @@ void print_drops(const GlobalOptions& globals, const Admin& admin) try {
 
 void run(const GlobalOptions& globals, const StatsCommand& command) {
     const AdminSession session(globals);
+    if (command.keys)
+        return blame_arguments([&] { print_keys(globals, session.admin.keys(command.of_keys)); });
     for (std::optional<TableStats> before;;) {
         auto stats = session.admin.stats({.exact = command.exact});
         if (globals.json) {
@@ -160,13 +171,24 @@ void add_stats(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<StatsCommand>();
     auto* stats = app.add_subcommand(
         "stats", "Count the jobs of each queue and kind by state; show the oldest due job's age");
-    stats->footer("Example:\n  rowq stats --watch");
+    stats->footer("Examples:\n  rowq stats --watch\n  rowq stats --keys --queue webhooks");
     stats->add_flag(
         "--watch", command->watch,
         "Refresh every second and show the backlog's change, until interrupted");
     stats->add_flag(
         "--exact", command->exact,
         "Count every row. Default: large counts are capped or estimated");
+    auto* keys = stats->add_flag(
+        "--keys", command->keys,
+        "Show the partition keys with the most jobs, and those that are held up");
+    keys->excludes("--watch", "--exact");
+    stats->add_option("--queue", command->of_keys.queue, "With --keys: only this queue")
+        ->needs(keys);
+    stats
+        ->add_option(
+            "--limit", command->of_keys.limit, "With --keys: how many of each. Default: 10")
+        ->check(CLI::Range(1, 1'000))
+        ->needs(keys);
     stats->callback([&globals, command] { run(globals, *command); });
 }
 

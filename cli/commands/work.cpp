@@ -22,7 +22,7 @@ constexpr const char* work_footer =
     "The command gets the payload on standard input, and ROWQ_ID, ROWQ_KIND, ROWQ_ATTEMPT, ROWQ_QUEUE\n"
     "and ROWQ_HEADERS in its environment. Exit status 0 completes the job and 65 makes it dead. Any\n"
     "other status retries it with backoff. For another outcome, write \"retry_after 5m\", \"snooze 5m\"\n"
-    "or \"drop\" to the file $ROWQ_OUTCOME.\n"
+    "or \"drop\" to the file $ROWQ_OUTCOME. \"snooze 5m pause=key\" also pauses the job's partition key.\n"
     "With --resident, the command stays, and gets its jobs through a client of the handler protocol.\n"
     "With --post, a 2xx status completes the job; 408, 409, 429, 5xx and a missing or incomplete response\n"
     "retry it; any other status makes it dead. While rowq cannot connect, jobs wait and use no attempts.\n"

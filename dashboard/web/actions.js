@@ -38,7 +38,7 @@ export function pauseButton(info, queue, isPaused) {
     const subject = isTable ? 'all queues' : queueName(queue, info);
     const verb = isPaused ? 'Resume' : 'Pause';
     const effect = isPaused
-        ? 'This also ends the pauses of single queues.'
+        ? 'This also ends the pauses of single queues, but not those of keys.'
         : 'No worker starts a job until you resume. Running jobs finish.';
     const action = async () => {
         if (isTable && !(await confirm(`${verb} all queues?`, h('p', effect), verb, 'primary'))) {

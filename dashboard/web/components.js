@@ -113,6 +113,10 @@ export const queueSelect = (info, queues, selected, onchoose) =>
     info.has_queues && nameSelect('Queue', queues.map(({ queue }) => queue), selected, onchoose,
         (name) => queueName(name, info));
 
+/** Leads to the jobs of a partition key. A dashboard that redacts cannot filter by one. */
+export const keyLink = (key, queue, info) =>
+    (info.redacts ? h('span.muted', key) : h('a.name', { href: url('jobs', { queue, partition_key: key }) }, key));
+
 export const kindLink = (kind) => h('a.name', { href: url('jobs', { kind }) }, kind);
 
 /** Leads to the charts of a kind, or of the jobs without one. */

@@ -20,6 +20,7 @@ import * as jobGroups from './pages/job_groups.js';
 import * as history from './pages/history.js';
 import * as job from './pages/job.js';
 import * as jobs from './pages/jobs.js';
+import * as keys from './pages/keys.js';
 import * as kind from './pages/kind.js';
 import * as queues from './pages/queues.js';
 import * as schedules from './pages/schedules.js';
@@ -29,8 +30,8 @@ import { setUpTableSwitcher } from './table_switcher.js';
 import { centreGraph } from './workflow.js';
 
 const pages =
-    { '': queues, jobs, job, history, kind, 'job-groups': jobGroups, 'job-group': jobGroup,
-        errors, schedules, workers, doctor };
+    { '': queues, jobs, job, keys, history, kind, 'job-groups': jobGroups,
+        'job-group': jobGroup, errors, schedules, workers, doctor };
 const pollInterval = 2000;
 const infoLifetime = 30_000;
 

@@ -1,6 +1,6 @@
 // Keeps the whole state of a page in its URL, so that every view can be linked to.
 
-const pageNames = ['', 'jobs', 'job', 'history', 'kind', 'job-groups', 'job-group', 'errors',
+const pageNames = ['', 'jobs', 'job', 'keys', 'history', 'kind', 'job-groups', 'job-group', 'errors',
     'schedules',
     'workers', 'doctor'];
 const folderOf = (path) => path.slice(0, path.lastIndexOf('/') + 1);

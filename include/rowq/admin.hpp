@@ -68,6 +68,7 @@ struct JobFilter {
     std::optional<std::string> fingerprint = {};
     /// Lets Admin::delete_all(), cancel_all() and redrive() run although no condition is set.
     bool all = false;
+    std::optional<std::string> partition_key = {}; ///< the exact partition key
 };
 
 /// Asks for one page of jobs.
@@ -98,6 +99,21 @@ struct JobPage {
 struct StatsOptions {
     /// Counts every row, however long that takes. Default: large counts are capped or estimated.
     bool exact = false;
+};
+
+/// Asks for a KeyReport.
+/// @provisional
+struct KeyQuery {
+    std::optional<std::string> queue = {}; ///< default: all queues
+    std::size_t limit = 10;                ///< keys in each list: 1 to 1,000
+};
+
+/// The options of Admin::pause().
+struct PauseOptions {
+    /// Pauses only the jobs with exactly this key. Default: all jobs.
+    std::optional<std::string> partition_key = {};
+    /// Ends the pause after this time: 1 ms to 10 years. Default: it lasts until Admin::resume().
+    std::optional<std::chrono::milliseconds> duration = {};
 };
 
 /// The options of an action on many jobs.
@@ -171,6 +187,7 @@ struct TableInfo {
     /// Why workers on this server cannot write, and so send no heartbeats. Normally empty.
     std::string read_only_reason = {};
     bool reuses_ids = false; ///< new rows get the ids of deleted ones: SQLite without AUTOINCREMENT
+    bool has_partition_keys = false; ///< the table has a partition key
 };
 
 /// Inspects and operates the queues of one table, on any database and with any claim strategy.
@@ -197,6 +214,10 @@ public:
     /// Counts the jobs of each queue by state and kind.
     /// @provisional
     [[nodiscard]] TableStats stats(const StatsOptions& options = {}) const;
+
+    /// Names the partition keys that have the most jobs, and those that are held up. Reads up to 2,000,000 jobs.
+    /// @provisional
+    [[nodiscard]] KeyReport keys(const KeyQuery& query = {}) const;
 
     /// Returns one page of jobs. Paging is by key, so later pages are as fast as the first.
     [[nodiscard]] JobPage list(const JobQuery& query = {}) const;
@@ -277,25 +298,31 @@ public:
     /// @provisional
     [[nodiscard]] std::vector<WorkerInfo> lost_workers() const;
 
-    /// Stops all processes from starting jobs of a queue, within 2 s and until resume(). Running
-    /// handlers finish, and prefetched jobs are released. Needs the control tables.
+    /// Stops all processes from starting jobs of a queue or of a partition key, within 2 s. Running
+    /// handlers finish, and prefetched jobs are released. Replaces an operator's earlier pause of the
+    /// same queue and key, and its end. Needs the control tables.
     /// @param queue Default: the whole table, including queues that are created later.
-    /// @return False if it was paused already.
-    bool pause(const std::optional<std::string>& queue = {}) const;
+    /// @return False if it was paused already, and nothing has changed.
+    /// @throws Error `invalid_config` if a live worker would not obey the options.
+    bool pause(
+        const std::optional<std::string>& queue = {}, const PauseOptions& options = {}) const;
 
-    /// Ends a pause, within 2 s. Needs the control tables.
-    /// @param queue Default: ends every pause of the table.
+    /// Ends a pause within 2 s, also one that a handler has asked for. Needs the control tables.
+    /// @param queue Default: in all queues of the table.
+    /// @param partition_key Default: ends the pauses of whole queues, and leaves those of keys.
     /// @return False if the control tables show no such pause. Workers that keep to one whose row
     ///   is gone are released all the same.
-    /// @throws Error `invalid_config` if `queue` is given while the whole table is paused.
-    bool resume(const std::optional<std::string>& queue = {}) const;
+    /// @throws Error `invalid_config` if `queue` is given while the pause covers all queues.
+    bool resume(
+        const std::optional<std::string>& queue = {},
+        const std::optional<std::string>& partition_key = {}) const;
 
-    /// Lists the pauses in effect. Empty without control tables.
+    /// Lists the pauses in effect, those of queues first. Empty without control tables.
     /// @provisional
     [[nodiscard]] std::vector<Pause> pauses() const;
 
-    /// Limits a queue across all processes, within 2 s and until delete_limit(). Replaces the limit
-    /// with the same `queue` and `per_partition_key`. Running jobs finish. Needs the control tables.
+    /// Limits a queue or a key across all processes, within 2 s and until delete_limit(). Replaces the limit
+    /// with the same `queue`, `per_partition_key` and `partition_key`. Running jobs finish. Needs the control tables.
     /// It overrides what brokers declare with Broker::limit(), also after their restart.
     ///
     /// Brokers with `use_control_tables(false)` ignore [limits](docs/guides/limits.md).
@@ -303,12 +330,17 @@ public:
 
     /// Removes a limit, within 2 s. If a live broker declares it, only ends the override of
     /// set_limit(), and the declared values return within 10 s. Needs the control tables.
+    /// @param partition_key Removes that key's own limit instead: the one from set_limit() if there is one, and
+    ///   otherwise the declared one, until a broker that declares it starts.
     /// @return False if there was none.
-    /// @throws Error `invalid_config` if a live broker declares the limit and it is not overridden.
+    /// @throws Error `invalid_config` if a live broker declares a queue's limit and it is not overridden.
     /// @provisional
-    bool delete_limit(const std::string& queue, bool per_partition_key = false) const;
+    bool delete_limit(
+        const std::string& queue, bool per_partition_key = false,
+        const std::optional<std::string>& partition_key = {}) const;
 
-    /// Lists the limits and their use, in the order of their queues. Empty without control tables.
+    /// Lists the limits and their use, in the order of their queues, and then those of single keys. Empty without
+    /// control tables.
     /// @provisional
     [[nodiscard]] std::vector<LimitStatus> limits() const;
 

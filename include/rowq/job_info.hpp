@@ -86,14 +86,15 @@ struct JobInfo {
     JobState state = JobState::other; ///< at the time of the query
     /// Counted from 1: the next attempt if the job is queued, otherwise the latest.
     std::optional<std::int64_t> attempt = {};
-    std::optional<Timestamp> due_at = {};       ///< empty for waiting and finished jobs
-    std::optional<std::string> payload = {};    ///< may be binary; see JobQuery::payload_bytes
-    bool payload_truncated = false;             ///< `payload` is only the beginning
-    std::optional<std::string> last_error = {}; ///< the message of the latest failure
-    std::vector<RecordedFailure> errors = {};   ///< oldest first
-    std::optional<std::string> worker = {};     ///< who runs the job, or ran it last
-    std::string kind = {};                      ///< empty if the job has none
-    std::optional<Timestamp> failed_at = {};    ///< when it died, was cancelled or expired
+    std::optional<Timestamp> due_at = {};          ///< empty for waiting and finished jobs
+    std::optional<std::string> payload = {};       ///< may be binary; see JobQuery::payload_bytes
+    bool payload_truncated = false;                ///< `payload` is only the beginning
+    std::optional<std::string> last_error = {};    ///< the message of the latest failure
+    std::vector<RecordedFailure> errors = {};      ///< oldest first
+    std::optional<std::string> worker = {};        ///< who runs the job, or ran it last
+    std::string kind = {};                         ///< empty if the job has none
+    std::optional<Timestamp> failed_at = {};       ///< when it died, was cancelled or expired
+    std::optional<std::string> partition_key = {}; ///< see PushOptions::partition_key
 };
 
 /// Something that keeps a worker from running jobs as it should, and that no job's row shows.
@@ -169,6 +170,11 @@ struct QueueStats {
     /// The share of each kind in these counts, in name order. Omits jobs without a kind. Without
     /// StatsOptions::exact, lists at most 100 kinds, and may miss some if a count is inexact.
     std::vector<KindStats> kinds = {};
+
+    /// Jobs that would be due, but whose partition key is paused or, in strict order, waits for a job that is not due
+    /// yet. They are neither in `due` nor in `oldest_due`. Admin::list() shows them as due.
+    Count held = {};
+    std::optional<Timestamp> oldest_held = {}; ///< like `oldest_due`, for these jobs
 
     /// Returns the member for a state. Empty for `other`, and for `running` if that is unknown.
     [[nodiscard]] ROWQ_API std::optional<Count> count(JobState state) const noexcept;
@@ -265,6 +271,8 @@ struct WorkerSubscription {
     std::string where = {};               ///< the `where` of its table's description
     RecentOutcomes outcomes = {};         ///< with times by the database's clock
     std::chrono::milliseconds batch_wait = {}; ///< see Subscription::batch_wait()
+    bool has_keys =
+        false; ///< its table's description has a partition key, so it can obey a key's pause
 
     /// Whether this subscription takes the jobs of a queue.
     [[nodiscard]] bool serves(std::string_view name) const noexcept {
@@ -291,13 +299,53 @@ struct WorkerInfo {
     /// "limit:QUEUE" or, for a limit per partition key, "key-limit:QUEUE".
     std::map<std::string, std::string> declarations = {};
     Timestamp declared_at = {}; ///< when it made its declarations, by the database's clock
+    int schema_version = 1;     ///< the latest version of the control tables that it knows
 };
 
 /// A pause that is in effect.
 /// @provisional
 struct Pause {
-    std::optional<std::string> queue = {}; ///< empty: the whole table
-    Timestamp since = {};                  ///< when the pause began
+    std::optional<std::string> queue = {};         ///< empty: the whole table
+    Timestamp since = {};                          ///< when the pause began
+    std::optional<std::string> partition_key = {}; ///< empty: all jobs, whatever their key
+    std::optional<Timestamp> until = {};           ///< empty: until Admin::resume()
+    bool by_handler = false;                       ///< a handler has asked for it; see snooze()
+};
+
+/// Why the due jobs of a partition key do not start.
+/// @provisional
+enum class KeyHold : std::uint8_t {
+    paused,              ///< an operator has paused the key
+    paused_by_handler,   ///< see snooze()
+    head_dead,           ///< in strict order, its first job is dead, cancelled or expired
+    head_delayed,        ///< in strict order, its first job is not due yet
+    concurrency_limited, ///< it has no free slot
+    rate_limited,        ///< it has no token
+};
+
+/// Returns the enumerator's name, such as "head_dead".
+/// @provisional
+[[nodiscard]] ROWQ_API std::string_view to_string(KeyHold hold) noexcept;
+
+/// The jobs of one partition key in one queue.
+/// @provisional
+struct KeyStats {
+    std::string queue = {};         ///< empty for a key without jobs that is paused in all queues
+    std::string partition_key = {}; ///< untrusted text
+    Count jobs = {}; ///< those that are unfinished or, in strict order, block the others
+    std::optional<KeyHold> hold = {};    ///< empty if nothing holds the key up
+    std::optional<Timestamp> since = {}; ///< of a pause
+    std::optional<Timestamp> until = {}; ///< when the hold ends by itself, if that is known
+    bool paused_in_all_queues = false;   ///< its pause names no queue
+};
+
+/// The partition keys that an operator should know about.
+/// @provisional
+struct KeyReport {
+    Timestamp now = {};                 ///< the database's time
+    std::vector<KeyStats> largest = {}; ///< the keys with the most jobs, most first
+    std::vector<KeyStats> held = {};    ///< likewise, among the keys that are held up
+    bool more_held = false;             ///< further keys may be held up
 };
 
 } // namespace rowq

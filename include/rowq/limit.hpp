@@ -34,13 +34,17 @@ struct ROWQ_API Rate {
 /// Returns the rate without its burst, such as "100/s" or "5/10m".
 [[nodiscard]] ROWQ_API std::string to_string(const Rate& rate);
 
-/// A limit on the jobs of one queue. A queue can have one Limit as a whole, and one `per_partition_key`.
+/// A limit on the jobs of one queue. A queue can have one Limit as a whole, one `per_partition_key`, and one for each
+/// `partition_key` that needs other values.
 struct Limit {
     std::string queue = {}; ///< empty if, and only if, the table has no queue column
     /// Applies the limit to each partition key separately. Jobs without a key are exempt.
     bool per_partition_key = false;
     std::optional<std::int64_t> concurrency = {}; ///< jobs in flight at once: 1 to max_limit
     std::optional<Rate> rate = {};                ///< how fast jobs may start
+    /// Gives this key its own `concurrency` or `rate`, each in place of the one that all keys of the queue get. Leave
+    /// `per_partition_key` unset.
+    std::optional<std::string> partition_key = {};
 
     /// Compares all members.
     bool operator==(const Limit&) const = default;

@@ -6,10 +6,21 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 namespace rowq {
+
+/// Which other jobs wait together with one that its handler snoozes.
+enum class PauseScope : std::uint8_t {
+    none,  ///< only the job itself waits
+    key,   ///< the jobs of its queue with the same partition key, if it has one
+    queue, ///< all jobs of its queue
+};
+
+/// The longest pause that a handler can ask for.
+inline constexpr std::chrono::hours max_handler_pause{1};
 
 /// A handler's decision about its job. Cheap to copy.
 class Outcome {
@@ -25,8 +36,10 @@ public:
     };
 
     /// Creates an outcome. Prefer ack(), drop(), retry(), retry_after(), snooze() and dead_letter().
-    constexpr explicit Outcome(Type type, std::chrono::microseconds delay = {}) noexcept
-        : type_(type), delay_(delay) {}
+    constexpr explicit Outcome(
+        Type type, std::chrono::microseconds delay = {},
+        PauseScope pauses = PauseScope::none) noexcept
+        : type_(type), pauses_(pauses), delay_(delay) {}
 
     /// Returns the decision.
     [[nodiscard]] constexpr Type type() const noexcept { return type_; }
@@ -34,20 +47,29 @@ public:
     /// Returns the retry delay, which is zero unless the type is retry_after or snooze.
     [[nodiscard]] constexpr std::chrono::microseconds delay() const noexcept { return delay_; }
 
+    /// Returns which other jobs wait for the delay; see snooze().
+    [[nodiscard]] constexpr PauseScope pauses() const noexcept { return pauses_; }
+
     /// True for the snooze that is reported when a job begins to wait; see Workflow.
     [[nodiscard]] constexpr bool waits() const noexcept { return delay_ == indefinite; }
     /// The delay() of such a snooze, which is longer than any other.
     static constexpr std::chrono::years indefinite{150};
-    /// Compares type and delay.
+    /// Compares type, delay and scope.
     friend constexpr bool operator==(const Outcome&, const Outcome&) = default;
 
 private:
     Type type_;
+    PauseScope pauses_;
     std::chrono::microseconds delay_;
 };
 
 /// Returns the enumerator's name, such as "retry_after".
 [[nodiscard]] ROWQ_API std::string_view to_string(Outcome::Type type) noexcept;
+
+/// Returns the enumerator's name, such as "key".
+[[nodiscard]] ROWQ_API std::string_view to_string(PauseScope scope) noexcept;
+/// The reverse of to_string(). Empty for an unknown name.
+[[nodiscard]] ROWQ_API std::optional<PauseScope> parse_pause_scope(std::string_view name) noexcept;
 
 /// Returns the type and any delay, such as "ack" or "retry_after(1.5s)". Streams print the same.
 [[nodiscard]] ROWQ_API std::string to_string(const Outcome& outcome);
@@ -79,9 +101,12 @@ template <class Rep, class Period>
 /// Runs the job again after a delay, without using an attempt or recording a failure. Use it when
 /// a job cannot proceed yet, as after a rate limit. Otherwise it behaves like retry_after().
 /// @param delay Measured from now and clamped to between zero and 100 years.
+/// @param pause Also pauses the job's partition key or queue for the delay, and at most for max_handler_pause: in this
+///   process at once, and in all others within 2 s. Has no effect without the control tables.
 template <class Rep, class Period>
-[[nodiscard]] constexpr Outcome snooze(std::chrono::duration<Rep, Period> delay) noexcept {
-    return Outcome{Outcome::Type::snooze, retry_after(delay).delay()};
+[[nodiscard]] constexpr Outcome snooze(
+    std::chrono::duration<Rep, Period> delay, PauseScope pause = PauseScope::none) noexcept {
+    return Outcome{Outcome::Type::snooze, retry_after(delay).delay(), pause};
 }
 
 /// Moves the job to the destination set by Subscription::dead_letter(). If none is set, marks the

@@ -259,7 +259,7 @@ Limit read_limit(nb::handle dict) {
     const Fields read(dict);
     Limit to;
     read("queue", to.queue)("concurrency", to.concurrency)(
-        "per_partition_key", to.per_partition_key);
+        "per_partition_key", to.per_partition_key)("partition_key", to.partition_key);
     if (const auto rate = read.find<std::string>("rate")) to.rate = parse_rate(*rate);
     if (const auto burst = read.find<std::int64_t>("burst")) {
         if (!to.rate || *burst < 1)
@@ -405,7 +405,8 @@ nb::object describe_job(const JobInfo& job, const std::optional<JobProgress>& pr
         job.id, to_string(job.state), to_str(job.kind), to_str(job.queue), job.attempt,
         to_number(job.due_at), to_bytes(job.payload), to_python(job.errors),
         progress ? nb::object(nb::make_tuple(progress->fraction, to_str(progress->message)))
-                 : nb::none());
+                 : nb::none(),
+        job.partition_key ? nb::object(to_str(*job.partition_key)) : nb::none());
 }
 
 nb::object show(const Engine& engine, const Id& id) {
@@ -415,7 +416,8 @@ nb::object show(const Engine& engine, const Id& id) {
 
 JobFilter read_job_filter(const Fields& read) {
     JobFilter to;
-    read("queue", to.queue)("kind", to.kind)("search", to.search);
+    read("queue", to.queue)("kind", to.kind)("search", to.search)(
+        "partition_key", to.partition_key);
     if (auto ids = read.find<std::vector<Id>>("ids")) to.ids = std::move(*ids);
     const auto state = read.find<std::string>("state");
     if (state) to.state = parse_job_state(*state);
@@ -457,6 +459,43 @@ std::int64_t change_jobs(const Engine& engine, Text action, const nb::dict& give
         return admin->redrive_from(filter.queue.value(), others, options);
     }
     return admin->retry_now(filter, options);
+}
+
+// `action` is "pause", "resume", "set_limit" or "delete_limit".
+bool control(const Engine& engine, Text action, const nb::dict& given) {
+    const Fields read(given);
+    std::optional<std::string> queue, key;
+    read("queue", queue)("partition_key", key);
+    PauseOptions pause{.partition_key = key};
+    if (const auto length = read.find<std::int64_t>("duration"))
+        pause.duration =
+            std::chrono::ceil<std::chrono::milliseconds>(std::chrono::microseconds(*length));
+    const bool is_per_key = read.find<bool>("per_partition_key").value_or(false);
+    const auto limit = action == "set_limit" ? read_limit(given) : Limit();
+    return waiting([&] {
+        const auto admin = engine.admin();
+        if (action == "pause") return admin->pause(queue, pause);
+        if (action == "resume") return admin->resume(queue, key);
+        if (action == "delete_limit") return admin->delete_limit(queue.value(), is_per_key, key);
+        admin->set_limit(limit);
+        return true;
+    });
+}
+
+nb::object list_keys(const Engine& engine, const nb::dict& given) {
+    KeyQuery query;
+    const Fields read(given);
+    read("queue", query.queue)("limit", query.limit);
+    const auto report = waiting([&] { return engine.admin()->keys(query); });
+    const auto describe = [](const std::vector<KeyStats>& keys) {
+        nb::list rows;
+        for (const auto& key : keys)
+            rows.append(nb::make_tuple(
+                to_str(key.queue), to_str(key.partition_key), key.jobs.value,
+                key.hold ? nb::cast(to_string(*key.hold)) : nb::none(), to_number(key.until)));
+        return rows;
+    };
+    return nb::make_tuple(describe(report.largest), describe(report.held));
 }
 
 RunFilter read_run_filter(const Fields& read) {
@@ -595,6 +634,8 @@ void define_engine(nb::module_& module) {
         .def("show", &show)
         .def("list_jobs", &list_jobs)
         .def("change_jobs", &change_jobs)
+        .def("control", &control)
+        .def("list_keys", &list_keys)
         .def("history", &read_history)
         .def("run_stats", &read_run_stats)
         .def("history_settings", &read_history_settings)

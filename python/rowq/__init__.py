@@ -11,6 +11,7 @@ from ._app import App
 from ._codec import Codec
 from ._commands import add_worker_arguments, run_worker_command
 from ._connector import Connector
+from ._control import Control, KeyInfo
 from ._delivery import Delivery, Winner, current_job
 from ._errors import (
     ArgumentError,
@@ -51,6 +52,7 @@ __all__ = [
     "ConfigError",
     "ConnectError",
     "Connector",
+    "Control",
     "DatabaseError",
     "DeadLetter",
     "Delivery",
@@ -71,6 +73,7 @@ __all__ = [
     "JobResult",
     "JobState",
     "Jobs",
+    "KeyInfo",
     "NewJob",
     "NotFoundError",
     "Push",

@@ -22,6 +22,7 @@ from typing import (
 from . import _native
 from ._codec import Codec
 from ._connector import Client, Connector, Write
+from ._control import OMITTED, Control, limit_fields
 from ._delivery import Delivery
 from ._errors import ConfigError
 from ._history import History
@@ -117,7 +118,7 @@ class App:
         self._handlers: dict[str, Handler] = {}
         self._schedules: dict[str, dict[str, Any]] = {}
         self._queue_options: dict[str, dict[str, Any]] = {}
-        self._limits: dict[tuple[str, bool], dict[str, Any]] = {}
+        self._limits: dict[tuple[str, bool, str | None], dict[str, Any]] = {}
         self._run_middleware: list[RunMiddleware] = []
         self._coroutine_middleware: list[CoroutineMiddleware] = []
         self._hooks: list[DeclaredHook] = []
@@ -211,23 +212,27 @@ class App:
         rate: str | None = None,
         burst: int | None = None,
         per_partition_key: bool = False,
+        partition_key: Id = OMITTED,
     ) -> None:
         """Declares a [limit](../guides/limits.md) for a queue, across all workers.
 
         `concurrency` is the number of jobs that run at once, and `rate` a text such as "100/1m".
         `burst` is the number of jobs that may start at once after a lull, as in `rowq limit`.
         Of the live workers that declare it, the one that has started last wins, and `rowq limit`
-        overrides them all. It stays when they stop. Raises `ConfigError`.
+        overrides them all. It stays when they stop. `partition_key` gives one key its own values.
+        Raises `ConfigError`.
         """
-        fields = {
-            "queue": checked_name(queue),
-            "concurrency": concurrency,
-            "rate": rate,
-            "burst": burst,
-            "per_partition_key": per_partition_key,
-        }
+        fields = limit_fields(
+            queue,
+            partition_key,
+            concurrency=concurrency,
+            rate=rate,
+            burst=burst,
+            per_partition_key=per_partition_key,
+        )
         _native.check_limit(fields)
-        if self._limits.setdefault((queue, per_partition_key), fields) != fields:
+        subject = queue, per_partition_key, fields.get("partition_key")
+        if self._limits.setdefault(subject, fields) != fields:
             raise ConfigError(f'the queue "{queue}" has such a limit: give its values in one call')
 
     def schedule(
@@ -284,6 +289,11 @@ class App:
     def jobs(self) -> Jobs:
         """Lists, cancels and redrives jobs: `app.jobs.redrive(kind=send_mail)`."""
         return Jobs(self._client, self.tasks)
+
+    @property
+    def control(self) -> Control:
+        """Pauses and limits at run time: `app.control.pause(partition_key=customer.id)`."""
+        return Control(self._client)
 
     @property
     def history(self) -> History:

@@ -2,7 +2,7 @@
 
 import re
 from datetime import timedelta
-from typing import Any
+from typing import Any, Literal
 
 
 class Error(Exception):
@@ -87,11 +87,20 @@ class RetryAfter(Exception):
 
 
 class Snooze(Exception):
-    """Raise it in a task to run the job again after `delay`, without using an attempt."""
+    """Raise it in a task to run the job again after `delay`, without using an attempt.
 
-    def __init__(self, delay: float | timedelta = 0) -> None:
+    With `pause="key"`, the other jobs of its partition key wait too, for up to an hour. With
+    `pause="queue"`, all jobs of its queue do.
+    """
+
+    def __init__(
+        self, delay: float | timedelta = 0, *, pause: Literal["key", "queue"] | None = None
+    ) -> None:
+        if pause not in (None, "key", "queue"):
+            raise ConfigError(f'pause must be "key" or "queue", not {pause!r}')
         super().__init__(delay)
         self.delay = delay
+        self.pause = pause
 
 
 class DeadLetter(Exception):

@@ -8,7 +8,7 @@ from ._errors import ConfigError
 from ._jobs import Job, JobInfo, ids_of, read_info
 from ._options import reject_unknown
 from ._tasks import Task, kind_of
-from ._values import Id, JobState
+from ._values import Id, JobState, key_text
 from ._waiting import awaitable
 
 _MAX_PAGE = 1_000
@@ -19,6 +19,7 @@ class JobFilter(TypedDict, total=False):
 
     - `state`: a `JobState`, such as "due", "retrying" or "dead".
     - `queue`, `kind`: the exact name. A task of rowq or Django stands for its kind and aliases.
+    - `partition_key`: the exact key, as it was pushed.
     - `ids`: jobs or their ids. An empty list selects nothing.
     - `search`: occurs in the arguments' JSON or the last error. A to Z match in either case.
     """
@@ -26,6 +27,7 @@ class JobFilter(TypedDict, total=False):
     state: JobState
     queue: str
     kind: Task[..., Any] | str
+    partition_key: Id
     ids: Iterable[Job[Any] | Id]
     search: str
 
@@ -116,6 +118,8 @@ class Jobs:
         query: dict[str, Any] = dict(filters)
         if query.get("ids") is not None:
             query["ids"] = ids_of(query["ids"])
+        if query.get("partition_key") is not None:
+            query["partition_key"] = key_text(query["partition_key"])
         if isinstance(query.get("kind"), str | None):
             return [query]
         kind = kind_of(query["kind"])

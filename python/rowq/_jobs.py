@@ -93,6 +93,7 @@ class JobInfo:
     arguments: Any
     errors: list[tuple[str, str]]
     progress: tuple[float, str] | None
+    partition_key: str | None = None
 
 
 def read_info(row: _Info) -> JobInfo:

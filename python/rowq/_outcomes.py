@@ -55,7 +55,8 @@ def fail(job: Job, handler: Handler, error: BaseException) -> None:
     if isinstance(error, Interrupted) or job.forced_by not in ("", "timed_out"):
         return job.end("interrupted", error="the task raised rowq.Interrupted")
     if isinstance(error, (Snooze, Suspended)):
-        return job.end("snooze", delay=delay or 0)
+        pause = error.pause if isinstance(error, Snooze) else None
+        return job.end("snooze", delay=delay or 0, pause=pause)
     # A newer or older release of the task may accept arguments that this one does not.
     retried = isinstance(
         error, (RetryAfter, ArgumentError, ConnectError, DatabaseError, handler.retry_on)

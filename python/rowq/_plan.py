@@ -168,7 +168,7 @@ class Plan:
 
     def _add_limits_and_schedules(self) -> None:
         limits = {
-            (one["queue"], one.get("per_partition_key", False)): one
+            (one["queue"], one.get("per_partition_key", False), one.get("partition_key")): one
             for one in self._entries_of_file("limit")
         }
         self.document["limit"] = [*(limits | self._app._limits).values()]

@@ -374,7 +374,10 @@ class Steps:
         is_expected = isinstance(error, StepFailed | RetryAfter | Snooze)
         trace = report(self._job, error, step=step.name, is_expected=is_expected)
         failure = {"code": code, "message": message, "details": details, "trace": trace}
-        return self._job.call("step_failed", index=index, outcome=outcome, delay=delay, **failure)
+        pause = error.pause if isinstance(error, Snooze) else None
+        return self._job.call(
+            "step_failed", index=index, outcome=outcome, delay=delay, pause=pause, **failure
+        )
 
 
 def _job_in_protocol(fields: dict[str, Any]) -> Message:

@@ -81,6 +81,13 @@ def checked_name(name: str) -> str:
     return name
 
 
+def key_text(partition_key: Id) -> str:
+    """Returns a partition key as it is stored."""
+    if not isinstance(partition_key, int | str):
+        raise ConfigError(f"partition_key must be a string or a number, not {partition_key!r}")
+    return checked_name(str(partition_key))
+
+
 def microseconds(duration: Duration, name: str) -> int:
     seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
     if not isinstance(seconds, (int, float)) or not 0 <= seconds <= MAX_DURATION.total_seconds():

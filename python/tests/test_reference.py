@@ -28,7 +28,7 @@ PROVISIONAL = """
     JobGroup JobGroupStatus App.job_group
     App.push_middleware App.run_middleware App.coroutine_middleware
     History HistorySettings RunFilter RunRecord RunStats App.history Job.runs Job.push_again
-    Jobs.redrive_from
+    Jobs.redrive_from KeyInfo Control.largest_keys Control.held_keys Control.delete_limit
 """
 LITERALS = {
     "PushOutcome": "what a push did",

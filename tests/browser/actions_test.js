@@ -50,6 +50,33 @@ const actionScenarios = {
         assert.deepEqual(ids(), [1]);
     },
 
+    async 'a key can be found, paused, limited and emptied'({ cli, page, open, button, see, ids }) {
+        const key = 'acme <b>';
+        cli(['push', '--partition-key', key, '--lines'], 'a\nb\nc');
+        cli(['push', '--partition-key', 'zed', 'd']);
+        await open('keys');
+        await button(`Pause key ${key}`).click();
+        await page.getByLabel('For', { exact: true }).fill('10m');
+        await audit(page, 'pause-key');
+        await button('Pause').click();
+        await see('Held up');
+        assert.match(cli(['stats', '--keys']), /acme <b> +3 +paused/);
+        await page.getByRole('button', { name: /limit/i }).first().click();
+        await page.getByLabel(/concurrency/i).fill('7');
+        await page.keyboard.press('Enter');
+        await see('Own limits');
+        assert.equal(JSON.parse(cli(['limit', '--json'])).partition_key, key);
+        await audit(page, 'keys');
+        await button(`Resume key ${key}`).first().click();
+        await see('Resumed key');
+        await page.getByRole('link', { name: key }).first().click();
+        await button('Cancel all…').click();
+        await audit(page, 'jobs-of-key');
+        await button('Cancel 3 jobs').click();
+        await see('Cancelled 3 jobs');
+        assert.deepEqual(ids('--state', 'due'), [4]);
+    },
+
     async 'an action on more jobs than fit into a request changes them all'(
         { cli, open, button, see, ids }) {
         cli(['push', '--delay', '1h', '--lines'], 'x\n'.repeat(2500));
@@ -248,7 +275,13 @@ const displayScenarios = {
         cli(['schedule', 'run', 'doomed']);
         kill('default');
         await open('schedules');
-        await page.getByRole('row', { name: /failing.*its last job is dead/ }).waitFor();
+        const failing = page.getByRole('row', { name: /failing.*its last job is dead/ });
+        await failing.waitFor();
+        cli(['schedule', 'run', 'doomed']);
+        await open('schedules');
+        await failing.waitFor();
+        cli(['work', '--drain', '--exec', 'true']);
+        await failing.waitFor({ state: 'detached' });
     },
 
     async 'a schedule shows its exact times'({ cli, open, see }) {

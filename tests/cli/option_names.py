@@ -48,7 +48,7 @@ NAMES = {
         "toml": "route table",
     },
     "limit": {
-        "c++ cli toml": "burst concurrency per_partition_key queue rate",
+        "c++ cli toml": "burst concurrency partition_key per_partition_key queue rate",
         "c++": "jobs period",
         "cli": "delete",
         "toml": "route table",

@@ -226,6 +226,16 @@ TEST_P(Posting, maps_statuses_to_outcomes_and_keeps_the_key_across_attempts) {
     EXPECT_EQ(keys.size(), 5U);
 }
 
+TEST_P(PostingOnce, pauses_the_key_of_a_job_that_gets_429_with_retry_after) {
+    for (int i = 0; i < 5; ++i) push("--partition-key acme later");
+    push("--partition-key zed fine");
+    const auto worker = start(post("--max-attempts 1"));
+    ASSERT_TRUE(eventually([&] { return jobs_where("partition_key = 'zed'") == 0; }));
+    EXPECT_EQ(requests().size(), 2U);
+    EXPECT_EQ(jobs_where("attempt = 1 AND failed_at IS NULL"), 5);
+    EXPECT_TRUE(eventually([&] { return has(run("rowq stats --keys").out, "paused_by_handler"); }));
+}
+
 TEST_P(PostingOnce, sends_metadata_and_a_signature_but_no_injected_header) {
     const std::string queue = R"( --queue $'a\r\nEvil: 1' )";
     const std::string trace = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";

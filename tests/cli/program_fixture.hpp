@@ -52,6 +52,7 @@ protected:
     [[nodiscard]] Ended run(const std::string& command_line) const {
         return start(command_line)->wait();
     }
+    [[nodiscard]] TestDatabase& database() { return *database_; }
     [[nodiscard]] Session& session() { return database_->session(); }
     [[nodiscard]] std::unique_ptr<Session> another_session() const { return database_->connect(); }
     [[nodiscard]] std::vector<std::string> lines(const std::string& file) const {

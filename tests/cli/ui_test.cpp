@@ -157,6 +157,9 @@ TEST_P(Ui, every_operation_works_as_documented) {
 
     EXPECT_EQ(post("/pause", R"({"queue": "a/b &"})").at("changed"), true);
     EXPECT_EQ(post("/resume", "{}").at("changed"), true);
+    EXPECT_EQ(post("/pause", R"({"partition_key": "k", "for": "1h"})").at("changed"), true);
+    EXPECT_EQ(get("/keys").at("held").at(0).at("hold"), "paused");
+    EXPECT_EQ(post("/resume", R"({"partition_key": "k"})").at("changed"), true);
     EXPECT_EQ(
         post("/limit/set", R"({"queue": "x", "rate": "fast"})", 400).at("code"), "invalid_request");
     EXPECT_EQ(

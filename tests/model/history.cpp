@@ -182,6 +182,8 @@ private:
             if (job.pushed.begin > pause.begin && start < pause.end)
                 report("job {} started during a pause", job.number);
         }
+        if (job.key == paused_key && start < history_.key_paused_until)
+            report("job {} started during the pause of its key", job.number);
         if (had_claim(run) && start > job.cancelled.end && !job.cancel_was_pending)
             report("job {} started after it was cancelled", job.number);
         if (run.attempt > last_attempt_of(job)) report("job {} exceeded its attempts", job.number);
@@ -259,11 +261,11 @@ private:
     void check_limit(const Limit& limit, const Run& run) {
         const Job& job = job_of(run);
         const Time start = run.time.begin;
-        if (job.queue != limit.queue) return;
+        if (job.queue != limit.queue || limit.partition_key.value_or(job.key) != job.key) return;
         std::int64_t started = 0, running = 0;
         for (const Run& other : history_.runs) {
             if (job_of(other).queue != job.queue || other.time.begin > start ||
-                (limit.per_partition_key && job_of(other).key != job.key))
+                ((limit.per_partition_key || limit.partition_key) && job_of(other).key != job.key))
                 continue;
             ++started;
             if (had_claim(other) && other.time.end > start) ++running;

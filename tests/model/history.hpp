@@ -74,6 +74,7 @@ struct History {
     std::deque<Job> jobs = {};
     std::vector<Run> runs = {};
     std::vector<Interval> pauses = {}; // from when all workers knew of one, until its end was sent
+    Time key_paused_until = 0;         // of `paused_key`
     Time first_fault = never;
     Time first_disconnect = never;
     std::map<int, std::size_t> paused_subscriptions = {}; // by worker

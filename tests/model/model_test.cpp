@@ -29,6 +29,9 @@ public:
         session().run("CREATE TABLE ledger (job integer)");
         if (scenario.order == Order::keys) require_partition_key();
         for (const auto& limit : scenario.limits) admin_.set_limit(limit);
+        for (int i = 0; scenario.has_waiting_keys && i < 70; ++i)
+            admin_.pause({}, {.partition_key = fmt::format("other {}", i)});
+        if (scenario.pauses_keys) admin_.pause({}, {.partition_key = paused_key});
         if (scenario.has_faults && server != Server::sqlite) relay_.emplace(*database_);
     }
 
@@ -40,7 +43,10 @@ public:
         if (scenario_.has_faults && scenario_.strategy == ClaimStrategy::lease)
             history_.first_fault = history_.began;
         for (auto& worker : workers_) start(worker);
-        for (int steps = 0; steps < 50; ++steps) step();
+        for (int steps = 0; steps < 50; ++steps) {
+            if (scenario_.pauses_keys && steps % 10 == 9) pause_keys(steps == 29);
+            step();
+        }
         wait_until("all jobs have ended", [&] { return clear_obstacles(); });
         for (auto& worker : workers_) stop(worker);
         read_log();
@@ -319,6 +325,18 @@ private:
         history_.pauses.back().end = now();
         admin_.resume();
         note("resume");
+    }
+
+    // Workers may miss the short pauses, so those are checked only for their end.
+    void pause_keys(bool ends_first_pause) {
+        admin_.pause(
+            random_.pick(queues),
+            {.partition_key = "k2", .duration = 1ms * (1 + random_.below(1'500))});
+        note("pause key k2");
+        if (!ends_first_pause) return;
+        history_.key_paused_until = now();
+        admin_.resume({}, paused_key);
+        note("resume key k1");
     }
 
     void inject_fault() {

@@ -48,6 +48,7 @@ enum class Driver { handler, transaction, batch, receiver };
 
 inline const std::array<std::string, 2> queues{"red", "blue"};
 inline constexpr int max_attempts = 5;
+inline constexpr const char* paused_key = "k1"; // from before the first worker starts
 
 struct Scenario {
     Scenario(ClaimStrategy claim, std::uint64_t number) : strategy(claim), seed(number) {
@@ -79,6 +80,16 @@ struct Scenario {
         }
         routes_kinds = random.percent(70) && driver == Driver::handler;
         has_workflows = random.percent(40);
+        pauses_keys = random.percent(50);
+        has_waiting_keys = random.percent(50);
+        // It is stricter than any limit for all keys, so that those hold for this key too.
+        if (random.percent(30))
+            limits.push_back(
+                {.queue = queues[0],
+                 .concurrency = 1,
+                 .rate = random.percent(50) ? std::optional(Rate{15, std::chrono::seconds(1), 1})
+                                            : std::nullopt,
+                 .partition_key = "k0"});
     }
 
     [[nodiscard]] bool has_groups() const { return order >= Order::keys; }
@@ -112,12 +123,16 @@ struct Scenario {
               {unique, "unique"},
               {routes_kinds, "kinds"},
               {has_workflows, "workflows"},
+              {pauses_keys, "pauses of keys"},
+              {has_waiting_keys, "waiting keys"},
               {operates, "operator"},
               {has_faults, "faults"}}) {
             if (on) text.append(", ").append(name);
         }
         for (const auto& limit : limits) {
-            const char* const scope = limit.per_partition_key ? " per key" : "";
+            const char* const scope = limit.partition_key       ? " for k0"
+                                      : limit.per_partition_key ? " per key"
+                                                                : "";
             if (limit.concurrency) text += fmt::format(", {} at once{}", *limit.concurrency, scope);
             if (limit.rate) text += fmt::format(", {}{}", to_string(*limit.rate), scope);
         }
@@ -135,11 +150,13 @@ struct Scenario {
     bool waits_for_batches;
     bool serializable;
     bool keeps_done;
-    bool unique;        // some pushes have a unique key
-    bool operates;      // an operator cancels, deletes, retries, redrives and pauses
-    bool has_faults;    // workers are killed, restarted and disconnected
-    bool routes_kinds;  // and the first worker process does not know one of them
-    bool has_workflows; // jobs keep results; some wait, belong to a job group or have a deadline
+    bool unique;           // some pushes have a unique key
+    bool operates;         // an operator cancels, deletes, retries, redrives and pauses
+    bool has_faults;       // workers are killed, restarted and disconnected
+    bool routes_kinds;     // and the first worker process does not know one of them
+    bool has_workflows;    // jobs keep results; some wait, belong to a job group or have a deadline
+    bool pauses_keys;      // handlers and the operator do
+    bool has_waiting_keys; // so many other keys are paused that the workers watch for events
     std::size_t keys;
     std::size_t workers; // per subscription
     std::vector<Limit> limits;

@@ -155,9 +155,11 @@ private:
         std::vector<Outcome> outcomes;
         for (std::size_t i = 0; i < jobs.size(); ++i) {
             const auto at = jobs[i].find(' ') + static_cast<std::size_t>(deliveries[i].attempt());
-            const auto outcome = random.percent(5) || waits(jobs[i], deliveries[i])
-                                     ? snooze(short_delay)
-                                     : outcome_of(at < jobs[i].size() ? jobs[i][at] : 'a');
+            const auto outcome =
+                random.percent(5) || waits(jobs[i], deliveries[i])
+                    ? snooze(
+                          short_delay, scenario_.pauses_keys ? PauseScope::key : PauseScope::none)
+                    : outcome_of(at < jobs[i].size() ? jobs[i][at] : 'a');
             outcomes.push_back(outcome);
             log_->add(
                 "end", deliveries[i].id(),

@@ -1,4 +1,4 @@
-// Random faults hit three workers for a long time, with retries, schedules and limits on. No job or
+// Random faults hit three workers for a long time, with retries, schedules, limits and pauses of keys. No job or
 // scheduled run may be lost, no worker may hang, and the two that are never killed may not grow.
 // Two more workers run random workflows under the same faults.
 #include "soak/resources.hpp"
@@ -53,9 +53,13 @@ protected:
         // Scheduled jobs get ids far above those that feed() assigns.
         add({.id = 1'000'000'000, .queue = "unused"});
         if (postgres()) session().run("ALTER TABLE jobs ALTER id RESTART WITH 1000000001");
+        session().run(
+            "CREATE INDEX jobs_by_key ON jobs(queue, account, priority, retry_after, id)");
         auto client = broker();
         migrate(client, {.table = "jobs"});
-        const Admin admin(client, jobs());
+        const Admin admin(client, jobs({.partition_key = true}));
+        for (int i = 0; i < 70; ++i)
+            admin.pause("q", {.partition_key = "waits " + std::to_string(i)});
         admin.set_limit({.queue = "q", .concurrency = 4, .rate = Rate{10, 1s, 5}});
         // Nothing consumes the queue of the schedule, so its rows are the history.
         admin.add_schedule(
@@ -73,6 +77,7 @@ protected:
 
     // Adds jobs first, so that the fault meets claims, handlers and settlements.
     void inject_fault() {
+        control_next_keys();
         feed(3);
         flows_->push_graph();
         pause(300ms);
@@ -143,6 +148,17 @@ private:
         last_id_ += rows;
     }
 
+    // Each job has its id as its key.
+    void control_next_keys() {
+        auto client = broker();
+        const Admin admin(client, jobs({.partition_key = true}));
+        admin.pause("q", {.partition_key = std::to_string(last_id_ + 1), .duration = 3s});
+        if (limited_key_) admin.delete_limit("q", false, limited_key_);
+        limited_key_ = std::to_string(last_id_ + 2);
+        admin.set_limit(
+            {.queue = "q", .concurrency = 1, .rate = Rate{1, 1s}, .partition_key = limited_key_});
+    }
+
     [[nodiscard]] std::string url_for(WorkerRole role) {
         if (sqlite()) return database().url();
         const auto two_hosts =
@@ -160,6 +176,7 @@ private:
             {"sleep_us", "100000"},
             {"poll_ms", "400"},
             {"mixed", "1"},
+            {"fair", "1"},
             {"max_attempts", "1000"},
             {"dead_letter", "failed"},
             {"lease_ms", std::to_string(short_lease.count())}};
@@ -340,6 +357,7 @@ private:
     Stalls stalls_;
     std::size_t stalls_seen_ = 0;
     ResourceTrends resources_;
+    std::optional<std::string> limited_key_;
     Timestamp first_run_;
     long long last_id_ = 0;
     int faults_ = 0;

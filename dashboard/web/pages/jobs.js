@@ -2,8 +2,8 @@
 import { bulkButton, queuedStates } from '../actions.js';
 import { url } from '../api.js';
 import {
-    count, emptyState, inexactNote, jobLink, kindLink, nameSelect, none, notice, pageHeader,
-    queueLink, queueSelect, redactionNote, stateBadge, table, tabs, time,
+    count, emptyState, inexactNote, jobLink, keyLink, kindLink, nameSelect, none, notice,
+    pageHeader, queueLink, queueSelect, redactionNote, stateBadge, table, tabs, time,
 } from '../components.js';
 import { h } from '../dom.js';
 import { total } from '../format.js';
@@ -18,6 +18,7 @@ const filterOf = (query) => ({
     state: query.get('state') || null,
     queue: query.get('queue'),
     kind: query.get('kind') || null,
+    partition_key: query.get('partition_key'),
     search: query.get('search') || null,
     fingerprint: query.get('fingerprint') || null,
 });
@@ -34,7 +35,8 @@ function filterBar(filter, stats, queues, info) {
     const withFilter = (change) => url('jobs', { ...filter, ...change });
     const kinds = kindsOf(queues);
     const counted = filter.kind ? kinds.filter(({ kind }) => kind === filter.kind) : queues;
-    const hasCounts = filter.search === null && filter.fingerprint === null && counted.length > 0;
+    const hasCounts = [filter.search, filter.fingerprint, filter.partition_key].every((one) => one === null) &&
+        counted.length > 0;
     const tabCount = (state) => {
         const sum = state && hasCounts && total(counted, state);
         return sum?.value > 0 && h('span.tab-count', count(sum));
@@ -96,6 +98,10 @@ const jobTable = (jobs, info) =>
             title: 'Kind',
             cell: (job) => (job.kind ? kindLink(job.kind) : none()),
         },
+        jobs.some((job) => 'partition_key' in job) && {
+            title: 'Key',
+            cell: (job) => ('partition_key' in job ? keyLink(job.partition_key, null, info) : none()),
+        },
         { title: 'Attempt', kind: 'number', cell: (job) => job.attempt ?? none() },
         jobs.some((job) => job.due_at) && {
             title: 'Due',
@@ -121,6 +127,11 @@ function noJobs(filter, page, query, info) {
         h('a', { href: url('jobs') }, 'Clear the filters'), '.', finished);
 }
 
+const filterNotice = (filter, name, title) => filter[name] !== null &&
+    h('div', { 'data-key': name }, notice('neutral',
+        h('span.clamp', `${title} `, h('span.mono', filter[name])),
+        h('a.nowrap', { href: url('jobs', { ...filter, [name]: null }) }, 'Remove filter')));
+
 export function render({ page, stats }, { query, info }) {
     const filter = filterOf(query);
     const queues = stats.queues.filter(({ queue }) => (filter.queue ?? queue) === queue);
@@ -128,9 +139,8 @@ export function render({ page, stats }, { query, info }) {
         pageHeader('Jobs', chartsButton(filter, info),
             page.jobs.length > 0 && bulkButtons(filter, info)),
         filterBar(filter, stats, queues, info),
-        filter.fingerprint !== null && notice('neutral',
-            h('span.clamp', 'Error group ', h('span.mono', filter.fingerprint)),
-            h('a.nowrap', { href: url('jobs', { ...filter, fingerprint: null }) }, 'Remove filter')),
+        filterNotice(filter, 'fingerprint', 'Error group'),
+        filterNotice(filter, 'partition_key', 'Partition key'),
         selectionBar(page.jobs, info),
         page.jobs.length > 0 ? jobTable(page.jobs, info) : noJobs(filter, page, query, info),
         pager('jobs', filter, page, query, page.jobs.length, 'job'),

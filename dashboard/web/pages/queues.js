@@ -10,6 +10,7 @@ import {
 import { h } from '../dom.js';
 import { duration, elapsed, number, total } from '../format.js';
 import { addLimitButton, limitSummary, limitTable } from '../limits.js';
+import { newPauseButton } from '../pauses.js';
 import { truncationNote } from '../runs.js';
 import { expireVerdict, requestVerdict, verdictCard } from '../verdict.js';
 
@@ -36,7 +37,7 @@ function shownFigures(queues, queue, info) {
         return seenFigures.has(key);
     };
     const states = statesOf(info).filter(([state]) => isShown(state));
-    return { states, hasAge: isShown('oldest_due_seconds') };
+    return { states, hasAge: isShown('oldest_due_seconds'), hasHeld: isShown('held') };
 }
 
 // The counts omit a queue that has neither jobs nor workers, but it may have a limit.
@@ -57,7 +58,7 @@ export async function load({ get, query, info }) {
         // The user may lack privileges on the limits, which must not hide the queues.
         info.has_control_tables && get('limits').catch(() => null),
     ]);
-    const limits = limitList?.limits ?? [];
+    const limits = (limitList?.limits ?? []).filter((limit) => !('partition_key' in limit));
     const queues = shownQueues(stats, limits, period.queue, info);
     const isDetailed = period.queue !== null || queues.length <= 1;
     const runs = isDetailed && info.has_control_tables &&
@@ -82,16 +83,17 @@ export const statesOf = (info) => [
 
 const jobsUrl = (state, queue, kind = null) => url('jobs', { state, queue, kind });
 
-function tiles(queues, queue, { states, hasAge }) {
+function tiles(queues, queue, { states, hasAge, hasHeld }) {
     const ages = queues.flatMap((one) => one.oldest_due_seconds ?? []);
     const tile = (title, tone, href, value) =>
         h('a.card.tile', { href, 'data-tone': tone, 'data-key': title },
             h('span.dot', title), h('strong', value));
-    return states.length > 0 && h('div.tiles', { 'data-key': 'tiles' },
+    return (states.length > 0 || hasHeld) && h('div.tiles', { 'data-key': 'tiles' },
         states.map(([state, title]) =>
             tile(title, state,
                 state === 'dead' ? url('errors', { state, queue }) : jobsUrl(state, queue),
                 count(total(queues, state)))),
+        hasHeld && tile('Held', 'neutral', url('keys', { queue }), count(total(queues, 'held'))),
         hasAge && tile('Oldest due', 'neutral', jobsUrl('due', queue),
             ages.length > 0 ? duration(Math.max(...ages)) : none()));
 }
@@ -192,6 +194,13 @@ function queueTable(stats, queues, figures, limits, info) {
         { title: 'Queue', kind: 'lead', cell: ({ queue }) => queueLink(queue, info) },
         info.has_control_tables && { title: 'Status', kind: 'status', cell: status },
         ...countColumns(figures, info),
+        figures.hasHeld && {
+            title: 'Held',
+            kind: 'number',
+            cell: (row) => (row.held > 0
+                ? h('a.plain', { href: url('keys', { queue: row.queue || null }) }, count(total([row], 'held')))
+                : none()),
+        },
         info.has_control_tables && {
             title: 'Workers',
             kind: 'number',
@@ -221,6 +230,7 @@ export function render({ stats, queues, isDetailed, activity, limits, runs }, { 
         pageHeader(
             queue === null ? 'Queues' : h('span.name', `Queue ${queueName(queue, info)}`),
             addLimitButton(info, queue),
+            queue !== null && newPauseButton(info, queue),
             queue === null
                 ? pauseButton(info, null, stats.paused)
                 : h('a.button', { href: url('./') }, 'All queues')),

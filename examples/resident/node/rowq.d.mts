@@ -11,15 +11,18 @@ export function work(handlers: Record<string, Handler>, options?: {
 export class Outcome extends Error {
     /**
      * @param {"retry_after" | "snooze" | "dead_letter" | "drop"} outcome
-     * @param {{delay?: Duration, message?: string}} [options] The first two outcomes need a delay.
-     *     In a step, the last two make the step fail for good.
+     * @param {{delay?: Duration, message?: string, pause?: "key" | "queue"}} [options] The first two outcomes need
+     *     a delay. In a step, the last two make the step fail for good. With `pause`, the other jobs of the partition
+     *     key or of the queue wait for the end of a snooze too.
      */
     constructor(outcome: "retry_after" | "snooze" | "dead_letter" | "drop", options?: {
         delay?: Duration;
         message?: string;
+        pause?: "key" | "queue";
     });
     outcome: "retry_after" | "snooze" | "dead_letter" | "drop";
     delay: Duration | undefined;
+    pause: "key" | "queue" | undefined;
 }
 /** The final failure of a step. Throw it in a step to fail for good. If it leaves the handler, the job is dead. */
 export class StepFailed extends Error {

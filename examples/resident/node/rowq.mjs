@@ -38,17 +38,22 @@ const JOB_OPTIONS = [
 export class Outcome extends Error {
     /**
      * @param {"retry_after" | "snooze" | "dead_letter" | "drop"} outcome
-     * @param {{delay?: Duration, message?: string}} [options] The first two outcomes need a delay.
-     *     In a step, the last two make the step fail for good.
+     * @param {{delay?: Duration, message?: string, pause?: "key" | "queue"}} [options] The first two outcomes need
+     *     a delay. In a step, the last two make the step fail for good. With `pause`, the other jobs of the partition
+     *     key or of the queue wait for the end of a snooze too.
      */
     constructor(outcome, options = {}) {
-        const { delay, message = outcome } = checked(options, ["delay", "message"], "an Outcome");
+        const { delay, message = outcome, pause } = checked(options, ["delay", "message", "pause"], "an Outcome");
         super(message);
         const needsDelay = outcome === "retry_after" || outcome === "snooze";
         const isValid = typeof delay === "number" ? Math.abs(delay) < 3e12 : /^-?\d+(\.\d+)?(ms|[smhd])$/.test(delay ?? "");
         if (needsDelay && !isValid) throw new TypeError(`${outcome} needs a delay, such as 500 or "5m"`);
+        if (pause !== undefined && (outcome !== "snooze" || !["key", "queue"].includes(pause))) {
+            throw new TypeError('pause must be "key" or "queue", and needs the outcome "snooze"');
+        }
         this.outcome = outcome;
         this.delay = delay;
+        this.pause = pause;
     }
 }
 
@@ -379,8 +384,8 @@ class Worker {
             const value = await this.finish(() => handlers[message.handler](job));
             report = { outcome: "ack", ...(message.keeps_result ? describeResult(value) : {}) };
         } catch (error) {
-            const [outcome, delay, text, details] = describeError(error);
-            report = { outcome, delay, error: text, details };
+            const [outcome, delay, text, details, pause] = describeError(error);
+            report = { outcome, delay, pause, error: text, details };
         }
         const isEarly = report.outcome === "ack" && this.#open.size > 0;
         if (isEarly) report = { outcome: "dead_letter", error: "the handler has returned during a call: await it" };
@@ -470,8 +475,8 @@ async function reportOf(step) {
     try {
         value = await step();
     } catch (error) {
-        const [outcome, delay, message, trace] = describeError(error);
-        const failure = { outcome, delay, message, trace };
+        const [outcome, delay, message, trace, pause] = describeError(error);
+        const failure = { outcome, delay, pause, message, trace };
         if (!(error instanceof StepFailed)) return ["step_failed", failure];
         return reportWith("step_failed", "details", error.details, { ...failure, code: error.code });
     }
@@ -490,10 +495,10 @@ function reportWith(type, name, value, members) {
     }
 }
 
-/** @param {any} error @returns {[string, Duration | undefined, string, string]} */
+/** @param {any} error @returns {[string, Duration | undefined, string, string, (string | undefined)?]} */
 function describeError(error) {
     const [message, stack] = [typeof error?.message === "string" ? error.message : inspect(error), inspect(error)];
-    if (error instanceof Outcome) return [error.outcome, error.delay, message, ""];
+    if (error instanceof Outcome) return [error.outcome, error.delay, message, "", error.pause];
     return [error instanceof StepFailed ? "dead_letter" : "retry", undefined, message, stack];
 }
 

@@ -19,11 +19,15 @@ const JOB_OPTIONS = [
 /** Throw it from a handler or a step to choose what happens next. Any other exception is retried with backoff. */
 final class Outcome extends \Exception
 {
-    /** @param string $outcome "retry_after" or "snooze", which need a delay; "dead_letter"; or "drop". */
+    /**
+     * @param string $outcome "retry_after" or "snooze", which need a delay; "dead_letter"; or "drop".
+     * @param ?string $pause Of a snooze: "key" or "queue" makes the other jobs of its partition key or queue wait too.
+     */
     public function __construct(
         public readonly string $outcome,
         public readonly int|string|null $delay = null,
         ?string $message = null,
+        public readonly ?string $pause = null,
     ) {
         if ($delay === null && in_array($outcome, ['retry_after', 'snooze'], true)) {
             throw new \InvalidArgumentException("$outcome needs a delay, such as 500 or \"5m\"");
@@ -386,7 +390,7 @@ function checked(array $options, array $known, string $owner): array
 function outcomeOf(\Throwable $error): array
 {
     if ($error instanceof Outcome) {
-        return ['outcome' => $error->outcome, 'delay' => $error->delay];
+        return ['outcome' => $error->outcome, 'delay' => $error->delay, 'pause' => $error->pause];
     }
     return ['outcome' => $error instanceof StepFailed ? 'dead_letter' : 'retry'];
 }

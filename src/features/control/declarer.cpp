@@ -5,6 +5,7 @@
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/foundation/base/worker_name.hpp"
 #include "core/storage/db/errors.hpp"
+#include "features/control/sql/migrations.hpp"
 
 #include <rowq/internal/text.hpp>
 #include <rowq/version.hpp>
@@ -22,7 +23,8 @@ WorkerInfo new_identity(const runtime::Timeline& timeline) {
         .id = format_uuid(as_chars(generate_uuid())),
         .name = worker_name(),
         .version = std::string(version()),
-        .started_at = consume::as_wall_time(timeline.now())};
+        .started_at = consume::as_wall_time(timeline.now()),
+        .schema_version = sql::schema_version};
 }
 
 Declarer::Declarer(

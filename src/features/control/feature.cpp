@@ -1,6 +1,7 @@
 #include "features/control/feature.hpp"
 
 #include "features/control/installation.hpp"
+#include "features/control/pause_agent.hpp"
 
 #include <fmt/format.h>
 
@@ -12,6 +13,10 @@ bool drains(const broker::Consumers& consumers) {
     return std::ranges::any_of(consumers, [](const auto& one) {
         return one->config().options->drain || one->config().only_job;
     });
+}
+
+Feature::Feature(BrokerCore& core) : core_(core) {
+    add_to_agents([](auto& agent) { return std::make_unique<PauseAgent>(agent); });
 }
 
 void Feature::declare(const std::string& table, Declared& declared) {

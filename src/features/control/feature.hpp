@@ -13,7 +13,7 @@ namespace rowq::detail::control {
 // Runs a TableAgent for each table with a subscription, and a Declarer for each with a declaration.
 class Feature final : public broker::Feature {
 public:
-    explicit Feature(BrokerCore& core) noexcept : core_(core) {}
+    explicit Feature(BrokerCore& core);
 
     // For the constructors of later features: gives each TableAgent a part.
     void add_to_agents(MakeAgentPart make_part) { make_parts_.push_back(std::move(make_part)); }

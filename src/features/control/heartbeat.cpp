@@ -129,6 +129,7 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
     put("paused", one.paused);
     if (has_groups(one.order)) put("order", to_string(one.order));
     put("fair", one.fair);
+    put("has_keys", one.has_keys);
     put("dead_letter", one.dead_letter);
     put("filter", one.filter);
     put("kinds", one.kinds);
@@ -163,6 +164,7 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
     get("paused", one.paused);
     one.order = parse_ordering(object.value("order", "")).value_or(Ordering::none);
     get("fair", one.fair);
+    get("has_keys", one.has_keys);
     get("dead_letter", one.dead_letter);
     get("filter", one.filter);
     get("kinds", one.kinds);
@@ -185,7 +187,8 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
 std::string encode_status(const WorkerInfo& worker) {
     json status{
         {"age_ms", age_in_ms(worker.started_at, worker.heartbeat_at)},
-        {"stopping", worker.stopping}};
+        {"stopping", worker.stopping},
+        {"schema_version", worker.schema_version}};
     for (const auto& one : worker.subscriptions)
         status["subscriptions"].push_back(subscription_to_json(one, worker.heartbeat_at));
     for (const auto& one : worker.problems) status["problems"].push_back(problem_to_json(one));
@@ -209,6 +212,8 @@ void decode_status(std::string_view status, WorkerInfo& worker) {
     try {
         worker.started_at = time_of_age(*object, worker.heartbeat_at);
         worker.stopping = object->value("stopping", false);
+        if (const auto version = object->find("schema_version"); version != object->end())
+            worker.schema_version = static_cast<int>(required_integer(*version, 1, INT32_MAX));
         if (object->contains("declarations")) {
             object->at("declarations").get_to(worker.declarations);
             worker.declared_at = clamped_time<std::chrono::microseconds>(

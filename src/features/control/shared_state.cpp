@@ -83,7 +83,9 @@ void SharedState::require(std::string_view feature) {
 
 Directives SharedState::directives(notify::PolledRead* polled, std::vector<db::Call> questions) {
     auto calls = std::move(questions);
-    calls.insert(calls.begin(), db::make_call(sql_.select_directives));
+    calls.insert(
+        calls.begin(),
+        db::make_call(polled != nullptr ? sql_.select_worker_directives : sql_.select_directives));
     auto results =
         polled != nullptr ? polled->read(calls, limits_) : database_.read(calls, limits_);
     const auto& rows = results.front();
@@ -97,6 +99,8 @@ Directives SharedState::directives(notify::PolledRead* polled, std::vector<db::C
             if (type == "pause")
                 pauses[text].restriction =
                     Pause{text.empty() ? std::nullopt : std::optional(text), time_at(rows, i, 3)};
+        } else if (type == "rules") {
+            found.rules_version = decode_changed_time(rows.at(i, 3));
         } else if (type == "history") {
             found.history.push_back(text);
         } else if (type == "maintain") {
@@ -129,6 +133,10 @@ void SharedState::resume(const std::string& queue) const {
     std::vector calls{db::make_call(sql_.upsert_pause, {queue, std::int64_t{0}})};
     if (queue.empty()) calls.push_back(db::make_call(sql_.delete_queue_pauses));
     write(calls);
+}
+
+void SharedState::end_pause(const std::string& queue) const {
+    write({db::make_call(sql_.upsert_pause, {queue, std::int64_t{0}})});
 }
 
 DigestsBySubject SharedState::declarations(notify::PolledRead* polled) const {

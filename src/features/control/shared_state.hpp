@@ -8,6 +8,7 @@
 #include "core/foundation/runtime/timeline.hpp"
 #include "features/control/declarations.hpp"
 #include "features/control/last_known.hpp"
+#include "features/control/rules.hpp"
 #include "features/control/schema.hpp"
 #include "features/control/sql/cancel.hpp"
 #include "features/control/sql/shared_state.hpp"
@@ -51,6 +52,8 @@ struct Directives {
     std::vector<MaintenanceLeaseRow> leases = {}; // the live ones
     std::vector<std::string> history = {};        // the settings of each queue, encoded
     std::vector<db::Result> answers = {};         // to the caller's own questions
+    std::int64_t rules_version = 0;               // only in a reading by the poll
+    std::vector<Rule> rules = {};                 // those that have changed; see KnownRules
 };
 
 using consume::Counters;
@@ -89,9 +92,11 @@ public:
     // Includes the pauses of earlier calls whose rows are gone; see LastKnown. The `questions` share the round trip.
     [[nodiscard]] Directives directives(
         notify::PolledRead* polled = nullptr, std::vector<db::Call> questions = {});
+    [[nodiscard]] RuleStore rules() const { return {database_, schema_.statements(), limits_}; }
     // An empty queue name stands for the whole table.
     void pause(const std::string& queue) const;
-    void resume(const std::string& queue) const; // for the whole table, ends every pause
+    void resume(const std::string& queue) const;    // for the whole table, ends every pause
+    void end_pause(const std::string& queue) const; // only this one
     // The declarations from which the stored limits, schedules and death hooks come.
     [[nodiscard]] DigestsBySubject declarations(notify::PolledRead* polled = nullptr) const;
     [[nodiscard]] Timestamp now() const; // by the database's clock

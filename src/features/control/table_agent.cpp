@@ -23,23 +23,20 @@ namespace rowq::detail::control {
 
 using namespace std::chrono_literals;
 
-bool QueueNames::match(const std::string& queue, const std::string& name) {
-    if (name == queue) return true;
-    if (Collation().folded(name) != Collation().folded(queue)) return false;
-    if (!collation_) collation_ = read_collation();
-    return collation_->folded(name) == collation_->folded(queue);
-}
-
-QueueNames::Collation QueueNames::read_collation() const {
-    const auto probe = sql::dialect_for(database_.kind()).queue_collation(table_);
-    if (!probe) return {false, false};
-    const auto row = query::run_in(database_, limits_)(query::bind(*probe, {}));
+sql::Collation read_collation(
+    db::Database& database, const TableSpec& table, Role role, db::RunOptions limits) {
+    const auto probe = sql::dialect_for(database.kind()).select_collation(table, role);
+    if (!probe) return {};
+    const auto row = query::run_in(database, limits)(query::bind(*probe, {}));
     return {as_bool(row.at(0, 0)) == true, as_bool(row.at(0, 1)) == true};
 }
 
-std::string QueueNames::Collation::folded(std::string_view name) const {
-    if (ignores_trailing_spaces) name = name.substr(0, name.find_last_not_of(' ') + 1);
-    return ignores_case ? sql::lower(name) : std::string(name);
+bool QueueNames::match(const std::string& queue, const std::string& name) {
+    constexpr sql::Collation most_lenient{true, true};
+    if (name == queue) return true;
+    if (most_lenient.folded(name) != most_lenient.folded(queue)) return false;
+    if (!collation_) collation_ = read_collation(database_, table_, Role::queue, limits_);
+    return collation_->folded(name) == collation_->folded(queue);
 }
 
 namespace {
@@ -98,7 +95,8 @@ void add_subscription(WorkerInfo& worker, const consume::Consumer& consumer) {
         .kinds = table.claimed_kinds(),
         .where = consumer.config().table.condition(),
         .outcomes = consumer.reporter().outcomes(),
-        .batch_wait = consumer.config().options->batch_wait};
+        .batch_wait = consumer.config().options->batch_wait,
+        .has_keys = table.keyed() || table.ordered_by_key()};
     for (const auto& started : status.started) {
         const auto& job = consume::as_job(started);
         if (!job.ran() || job.lost()) continue;
@@ -123,7 +121,8 @@ TableAgent::TableAgent(
     const runtime::Runtime& runtime, const std::shared_ptr<notify::TablePoll>& poll,
     WorkerInfo identity, std::vector<consume::Consumer*> consumers,
     std::span<const MakeAgentPart> make_parts)
-    : consumers_(std::move(consumers)),
+    : runtime_(runtime),
+      consumers_(std::move(consumers)),
       probe_(with_queue_column(consumers_)),
       statement_limits_(agent_limits(queue_.database)),
       directives_(poll),
@@ -219,7 +218,8 @@ void TableAgent::read_directives(Time now) try {
     }
     interrupting_.wake();
     if (has_requests) completing_.wake();
-    apply(directives);
+    for (const auto& text : directives.warnings) consumers_.front()->reporter().warn(text);
+    has_directives_ = true;
     heartbeats_.wake();
 } catch (const Error& error) {
     if (!is_unavailable(error)) throw;
@@ -235,9 +235,14 @@ Directives TableAgent::read_with_parts() {
         if (question != nullptr) questions.push_back(db::make_call(*question));
     }
     auto directives = shared_.directives(&directives_, std::move(questions));
+    const auto store = [&] { return shared_.rules(); };
+    for (auto& rule : rules_.update(store, directives.rules_version, queue_.timeline.now()))
+        unapplied_rules_.push_back(std::move(rule));
+    directives.rules = unapplied_rules_;
     const auto* answer = directives.answers.data();
     for (std::size_t i = 0; i < parts_.size(); ++i)
         parts_[i]->apply(shared_, directives, has_asked[i] ? answer++ : nullptr);
+    unapplied_rules_ = {};
     return directives;
 }
 
@@ -282,24 +287,6 @@ bool TableAgent::waits_for_restore() {
                      found.gap, preflight::command_for("migrate", table_name())));
     for (auto* consumer : consumers_) consumer->set_paused(true);
     return true;
-}
-
-void TableAgent::apply(const Directives& directives) {
-    Names paused;
-    for (const auto& text : directives.warnings) consumers_.front()->reporter().warn(text);
-    for (const auto& pause : directives.pauses) paused.insert(pause.queue.value_or(""));
-    for (auto* consumer : consumers_) {
-        const auto& config = consumer->config();
-        consumer->set_paused(
-            is_paused(config.queue, paused), config.table.all_fifo_groups() ? paused : Names());
-    }
-    has_directives_ = true;
-}
-
-bool TableAgent::is_paused(const std::string& queue, const Names& paused) {
-    if (paused.contains("") || paused.contains(queue)) return true;
-    return std::ranges::any_of(
-        paused, [&](const auto& name) { return queue_names_.match(queue, name); });
 }
 
 // Sends a statement only if the reading of the directives is late.

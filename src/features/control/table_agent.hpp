@@ -5,6 +5,7 @@
 #include "core/foundation/runtime/service.hpp"
 #include "core/model/table/description.hpp"
 #include "core/storage/db/database.hpp"
+#include "core/storage/sql/collation.hpp"
 #include "features/control/cancel_requests.hpp"
 #include "features/control/maintenance_lease.hpp"
 #include "features/control/shared_state.hpp"
@@ -22,6 +23,10 @@
 
 namespace rowq::detail::control {
 
+// Asks the database, unless all its columns compare exactly. Throws Error.
+[[nodiscard]] sql::Collation read_collation(
+    db::Database& database, const TableSpec& table, Role role, db::RunOptions limits);
+
 // Compares queue names as a table's queue column does.
 // A pause or limit must match a queue's name as claims do, which on MySQL often ignores case and
 // trailing spaces. Not thread safe.
@@ -36,22 +41,13 @@ public:
     [[nodiscard]] bool match(const std::string& queue, const std::string& name);
 
 private:
-    // How the column compares names, as far as ASCII goes. The default is the most lenient.
-    struct Collation {
-        bool ignores_case = true;
-        bool ignores_trailing_spaces = true;
-        [[nodiscard]] std::string folded(std::string_view name) const;
-    };
-
-    [[nodiscard]] Collation read_collation() const;
-
     db::Database& database_;
     const TableSpec& table_;
     const db::RunOptions limits_;
-    std::optional<Collation> collation_;
+    std::optional<sql::Collation> collation_;
 };
 
-// A later feature's share in the work of a TableAgent, which owns it. It thereby needs no round trip, no heartbeat
+// A feature's share in the work of a TableAgent, which owns it. It thereby needs no round trip, no heartbeat
 // and no search for the control tables of its own. Each call does nothing by default.
 class AgentPart {
 public:
@@ -122,6 +118,8 @@ public:
     [[nodiscard]] std::span<consume::Consumer* const> consumers() const noexcept {
         return consumers_;
     }
+    [[nodiscard]] const runtime::Runtime& shared_runtime() const noexcept { return runtime_; }
+    [[nodiscard]] db::RunOptions statement_limits() const noexcept { return statement_limits_; }
     [[nodiscard]] QueueNames& queue_names() noexcept { return queue_names_; } // only in apply()
     [[nodiscard]] std::shared_ptr<const SharedState> tables() const { return requests_->tables(); }
     [[nodiscard]] bool maintains() const noexcept { return directives_.poll().maintains(); }
@@ -131,8 +129,6 @@ public:
     void warn_once(std::string_view action, const std::string& text);
 
 private:
-    using Names = std::set<std::string, std::less<>>;
-
     // While there are no control tables, looks for them at a lower rate. The previous directives
     // stay in effect whenever they cannot be read.
     void read_directives(Time now);
@@ -140,8 +136,6 @@ private:
     void lose_control_tables(const Error& error);
     // Pauses the consumers and returns true while the control tables look half restored.
     [[nodiscard]] bool waits_for_restore();
-    void apply(const Directives& directives);
-    [[nodiscard]] bool is_paused(const std::string& queue, const Names& paused);
     [[nodiscard]] Time interrupt_cancelled_jobs(Time now);
     void complete_requests(const SharedState& tables);
     void complete(const CancelRequest& request, const SharedState& tables);
@@ -151,6 +145,7 @@ private:
     void read_row_security();
     [[nodiscard]] Time prune(Time now);
 
+    const runtime::Runtime runtime_;
     const std::vector<consume::Consumer*> consumers_;
     const claim::Queue& queue_ = consumers_.front()->queue();
     const consume::Consumer& probe_; // one whose description has the queue column, if any has
@@ -164,6 +159,8 @@ private:
     SharedState shared_{queue_.database, queue_.table.name(), statement_limits_};
     QueueNames queue_names_{queue_.database, probe_.config().table, statement_limits_};
     TableAccess access_ = TableAccess::missing;
+    KnownRules rules_;
+    std::vector<Rule> unapplied_rules_; // each change is read only once, and a part may throw
     bool has_directives_ = false;
     notify::PolledRead directives_;
     enum class Start : std::uint8_t { unchecked, waiting, done };

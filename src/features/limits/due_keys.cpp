@@ -10,9 +10,10 @@ namespace rowq::detail::limits {
 
 DueKeys::Found DueKeys::at_front(const claim::Filter& filter) const {
     constexpr std::size_t max_jobs = 100;
+    if (watch_.is_on()) return {};
     auto inputs = queue_.inputs(filter);
     inputs.limit = max_jobs;
-    auto results = read(std::array{query::bind(plan_.front, inputs)});
+    auto results = queue_.read(std::array{query::bind(plan_.front, inputs)});
     Found found{{}, results.front().rows() < max_jobs};
     for (Value& key : results.front().values) {
         if (std::ranges::count(found.keys, key) == 0) found.keys.push_back(std::move(key));
@@ -30,6 +31,7 @@ std::size_t DueKeys::pace() const {
 DueKeys::Found DueKeys::next(
     const claim::Filter& filter, std::size_t count, std::span<const Value> known) {
     constexpr int max_pages = 4;
+    if (watch_.is_on()) return next_candidates(count);
     auto inputs = queue_.inputs(filter);
     std::vector<Id> skipped;
     for (const Value& key : known) {
@@ -55,7 +57,7 @@ std::size_t DueKeys::read_page(query::Inputs inputs, std::size_t limit, Found& f
     claim::ClaimCalls calls{query::bind(after_ ? plan_.next_page : plan_.first_page, inputs)};
     if (!after_ && plan_.null_is_due) calls.push_back(query::bind(*plan_.null_is_due, inputs));
     if (last_key_is_open_) calls.push_back(query::bind(plan_.key_is_due.value(), inputs));
-    auto results = read(calls);
+    auto results = queue_.read(calls);
     if (results.size() > 1 && as_integer(results.back().at(0, 0)) == 1)
         found.keys.push_back(inputs.key);
     auto& page = results.front();
@@ -77,8 +79,21 @@ std::size_t DueKeys::read_page(query::Inputs inputs, std::size_t limit, Found& f
     return page.rows();
 }
 
-db::Results DueKeys::read(std::span<const db::Call> calls) const {
-    return queue_.gate->run([&] { return queue_.database.read(calls, claim::claim_limits); });
+bool DueKeys::has_jobs_without_key() const {
+    if (!plan_.null_is_due) return false;
+    const auto is_due = queue_.read(std::array{query::bind(*plan_.null_is_due, queue_.inputs())});
+    return as_integer(is_due.front().at(0, 0)) == 1;
+}
+
+DueKeys::Found DueKeys::next_candidates(std::size_t count) {
+    Found found;
+    if (!after_candidate_ && has_jobs_without_key()) found.keys.emplace_back();
+    const auto examined = watch_.examine({.after = after_candidate_}, count);
+    for (const Id& key : examined.free) found.keys.push_back(key.to_value());
+    after_candidate_ = examined.last;
+    found.is_last = !after_candidate_;
+    last_step_ = queue_.timeline.now();
+    return found;
 }
 
 } // namespace rowq::detail::limits

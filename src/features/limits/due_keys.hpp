@@ -1,7 +1,7 @@
 // Finds the partition keys that have due jobs, without reading all of those jobs.
 #pragma once
 
-#include "core/engine/claim/queue.hpp"
+#include "core/engine/claim/keys/key_watch.hpp"
 #include "core/foundation/runtime/timeline.hpp"
 
 #include <cstddef>
@@ -12,12 +12,12 @@
 namespace rowq::detail::limits {
 
 // Takes no locks, so a job that another session holds under a row or advisory lock counts as due.
-// NULL is a key of its own. The methods throw Error. Not thread safe.
+// NULL is a key of its own. While the KeyWatch is on, only its candidates are examined. The methods throw Error. Not thread safe.
 class DueKeys {
 public:
-    // `queue` must have key plans, and outlive this object.
-    explicit DueKeys(const claim::Queue& queue)
-        : queue_(queue), plan_(queue.key_plans.value().search) {}
+    // `queue` must have key plans. Both must outlive this object.
+    DueKeys(const claim::Queue& queue, claim::KeyWatch& watch)
+        : queue_(queue), plan_(queue.key_plans.value().search), watch_(watch) {}
 
     static constexpr std::size_t max_step = 4'096; // of next()
     static constexpr std::size_t max_known = 256;
@@ -40,14 +40,19 @@ public:
     // The `count` with which a search beside other work covers 5,000 keys a second. It depends on
     // the time since the last step, so that slow handlers do not slow the search.
     [[nodiscard]] std::size_t pace() const;
-    [[nodiscard]] bool at_first_key() const noexcept { return !after_; }
+    [[nodiscard]] bool has_jobs_without_key() const; // that are due; this call is thread safe
+    [[nodiscard]] bool at_first_key() const noexcept {
+        return watch_.is_on() ? !after_candidate_ : !after_;
+    }
 
 private:
     [[nodiscard]] std::size_t read_page(query::Inputs inputs, std::size_t limit, Found& found);
-    [[nodiscard]] db::Results read(std::span<const db::Call> calls) const;
+    [[nodiscard]] Found next_candidates(std::size_t count);
 
     const claim::Queue& queue_;
     const sql::KeySearchPlan& plan_;
+    claim::KeyWatch& watch_;
+    std::optional<Id> after_candidate_;
     std::optional<Value> after_;    // the last key examined
     bool last_key_is_open_ = false; // the page covered only some jobs of that key, and none was due
     runtime::Time last_step_{};

@@ -2,6 +2,12 @@
 
 #include "features/limits/limit_gate.hpp"
 #include "features/limits/limit_store.hpp"
+#include "features/limits/own_limits.hpp"
+
+#include <rowq/internal/similar_name.hpp>
+#include <rowq/internal/text.hpp>
+
+#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -23,13 +29,14 @@ public:
         return &sql_->select_limits;
     }
 
-    void apply(const control::SharedState&, const control::Directives&, const db::Result* answer)
-        override {
+    void apply(
+        const control::SharedState&, const control::Directives& directives,
+        const db::Result* answer) override {
         for (const auto& lost : known_.update(decode_limits(*answer)))
             agent_.consumers().front()->reporter().warn(control::warning_about_missing_row(
                 lost.per_partition_key ? "per-key limit" : "limit", lost.queue, sql::limits_table,
                 "limit --delete"));
-        enforce(known_.in_effect());
+        enforce(known_.in_effect(), own_.update(directives.rules));
     }
 
     // Refuses if a subscription cannot enforce one of its limits.
@@ -49,14 +56,19 @@ public:
     }
 
 private:
-    void enforce(std::span<const Limit> limits) {
+    void enforce(const std::vector<Limit>& limits, std::span<const Limit> changed_own) {
         problem_.reset();
         std::vector<WorkerProblem> problems;
         for (auto* consumer : agent_.consumers()) {
             const auto& queue = consumer->queue();
-            const auto selected = select_limits(queue, limits, [&](const std::string& name) {
+            auto& gate = LimitGate::of(*consumer);
+            const auto is_own_queue = [&](const std::string& name) {
                 return agent_.queue_names().match(consumer->config().queue, name);
-            });
+            };
+            const auto own = fit_own_limits(queue, changed_own, is_own_queue);
+            if (!own.empty()) consumer->change_gate([&] { return gate.set_own_limits(own); });
+            const auto selected =
+                select_limits(queue, limits, is_own_queue, gate.queues_with_own_limits());
             if (selected.stop_all()) {
                 problem_ = queue.located(Error(ErrorCode::invalid_config, selected.problem));
                 problems.push_back(
@@ -64,7 +76,7 @@ private:
             }
             for (const auto& name : selected.closed_queues)
                 problems.push_back({"limit_unenforceable", selected.problem, name});
-            const auto set = [&] { return LimitGate::of(*consumer).set_limits(selected, sql_); };
+            const auto set = [&] { return gate.set_limits(selected, sql_); };
             if (!consumer->change_gate(set)) continue;
             if (!selected.closed_queues.empty())
                 consumer->reporter().warn(
@@ -83,6 +95,7 @@ private:
     std::optional<std::string> schema_; // that of `sql_`
     std::shared_ptr<const sql::LimitSql> sql_;
     KnownLimits known_;
+    OwnLimits own_;
     std::optional<Error> problem_;
     mutable std::mutex problems_mutex_;
     std::vector<WorkerProblem> problems_;
@@ -99,7 +112,10 @@ void Feature::declare(const TableSpec& table, const Limit& limit) {
     core_.before_start(table.name(), "use Admin::set_limit()", [&] {
         check_limit(table, limit);
         auto& declared = declared_[table.name()];
-        declared.by_subject[limit_subject(limit)] = limit;
+        if (limit.partition_key)
+            declared.of_keys[{limit.queue, *limit.partition_key}] = limit;
+        else
+            declared.by_subject[limit_subject(limit)] = limit;
         control_tables_.declare(table.name(), declared);
     });
 }
@@ -122,6 +138,31 @@ void Feature::check(const broker::Consumers& consumers) {
         if (selected.stop_all())
             throw queue.located(Error(ErrorCode::invalid_config, selected.problem));
     }
+    for (const auto& [table, declared] : declared_)
+        warn_about_misspelt_queues(consumers, table, declared);
+}
+
+// A process may declare the limits of queues that others serve, so only a similar name is a sign of a mistake.
+void Feature::warn_about_misspelt_queues(
+    const broker::Consumers& consumers, const std::string& table, const DeclaredLimits& declared) {
+    std::map<std::string, const consume::Consumer*> by_queue;
+    std::set<std::string> served;
+    for (const auto& consumer : consumers) {
+        if (consumer->config().table.name() != table) continue;
+        if (consumer->config().queue.empty()) return;
+        served.insert(consumer->config().queue);
+        by_queue[consumer->config().queue] = consumer.get();
+    }
+    std::set<std::string> limited;
+    for (const auto& [subject, limit] : declared.by_subject) limited.insert(limit.queue);
+    for (const auto& [names, limit] : declared.of_keys) limited.insert(limit.queue);
+    for (const auto& queue : limited) {
+        const std::string similar(by_queue.contains(queue) ? "" : similar_name(queue, served));
+        if (similar.empty() || limited.contains(similar)) continue;
+        by_queue.at(similar)->reporter().warn(fmt::format(
+            R"(a limit is declared for the queue "{}", which this process does not serve, while "{}" has none: check the name)",
+            printable(queue), printable(similar)));
+    }
 }
 
 control::DigestsBySubject Feature::DeclaredLimits::digests() const {
@@ -134,6 +175,14 @@ void Feature::DeclaredLimits::store(control::SharedState& tables, const Subjects
     for (const auto& [subject, limit] : by_subject) {
         if (subjects.contains(subject)) LimitStore(tables).declare(limit);
     }
+    if (of_keys.empty() || has_stored_keys) return;
+    tables.rules().write([&](Timestamp now) {
+        std::vector<control::Rule> rules;
+        for (const auto& [names, limit] : of_keys)
+            rules.push_back(rule_for(limit, control::Rule::Subject::declared_limit, now));
+        return rules;
+    });
+    has_stored_keys = true;
 }
 
 } // namespace detail::limits

@@ -28,7 +28,14 @@ private:
         void store(control::SharedState& tables, const Subjects& subjects) override;
 
         std::map<std::string, Limit> by_subject;
+        // These may be thousands, so no heartbeat lists them. They are stored once, at the start.
+        std::map<std::pair<std::string, std::string>, Limit> of_keys; // by queue and key
+        bool has_stored_keys = false;
     };
+
+    static void warn_about_misspelt_queues(
+        const broker::Consumers& consumers, const std::string& table,
+        const DeclaredLimits& declared);
 
     BrokerCore& core_;
     control::Feature& control_tables_;

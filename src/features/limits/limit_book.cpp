@@ -1,5 +1,7 @@
 #include "features/limits/limit_book.hpp"
 
+#include "features/limits/own_limits.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -23,8 +25,37 @@ void LimitBook::set_limits(std::vector<Limit> limits) {
     for (auto& [id, one] : accounts_) one.set_limit(limit_for(id));
 }
 
+void LimitBook::set_own_limit(const AccountId& id, const Limit& own) {
+    if (const auto old = own_limits_.extract(id)) {
+        if (const auto& rate = old.mapped().rate)
+            own_leads_.erase(own_leads_.find(TokenBucket::max_lead(*rate)));
+        if (old.mapped().concurrency) --own_concurrencies_;
+    }
+    if (own.rate) own_leads_.insert(TokenBucket::max_lead(*own.rate));
+    if (own.concurrency) ++own_concurrencies_;
+    if (own.rate || own.concurrency) own_limits_[id] = own;
+    for (const auto& limit : limits_) {
+        const auto found = accounts_.find({limit.queue, id.usage_row});
+        if (found != accounts_.end()) found->second.set_limit(limit_for(found->first));
+    }
+}
+
+std::vector<std::string> LimitBook::queues_with_own_limits() const {
+    std::vector<std::string> queues;
+    for (auto next = own_limits_.begin(); next != own_limits_.end();
+         next = own_limits_.upper_bound({queues.back(), INT64_MAX}))
+        queues.push_back(next->first.queue);
+    return queues;
+}
+
+bool LimitBook::has_limit(const AccountId& id) const {
+    const auto limit = limit_for(id);
+    return limit.concurrency || limit.rate;
+}
+
 bool LimitBook::limits_concurrency() const noexcept {
-    return std::ranges::any_of(limits_, [](auto& limit) { return limit.concurrency.has_value(); });
+    return own_concurrencies_ > 0 ||
+           std::ranges::any_of(limits_, [](auto& limit) { return limit.concurrency.has_value(); });
 }
 
 // An account whose limit was removed has an empty one, and lives on until its slots are returned.
@@ -32,7 +63,11 @@ Limit LimitBook::limit_for(const AccountId& id) const {
     const auto found = std::ranges::find_if(limits_, [&](const Limit& limit) {
         return limit.queue == id.queue && limit.per_partition_key == id.is_of_key();
     });
-    return found != limits_.end() ? *found : Limit{};
+    if (found == limits_.end()) return {};
+    if (own_limits_.empty() || !id.is_of_key()) return *found;
+    auto own = own_limits_.find(id);
+    if (own == own_limits_.end()) own = own_limits_.find({"", id.usage_row});
+    return own == own_limits_.end() ? *found : with_own_values(*found, own->second);
 }
 
 LimitAccount& LimitBook::account(const AccountId& id) {

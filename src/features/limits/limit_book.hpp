@@ -5,6 +5,7 @@
 #include "features/limits/limit_account.hpp"
 
 #include <map>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -39,6 +40,15 @@ public:
     explicit LimitBook(std::chrono::milliseconds lease) noexcept : lease_(lease) {}
 
     void set_limits(std::vector<Limit> limits);
+    // Gives one key its own values, or none. An id without a queue stands for the subscription's only queue.
+    void set_own_limit(const AccountId& id, const Limit& own);
+    // The queues of the ids that have values of their own.
+    [[nodiscard]] std::vector<std::string> queues_with_own_limits() const;
+    // The longest lead that all of their rates allow.
+    [[nodiscard]] LimitAccount::Duration max_own_lead() const noexcept {
+        return own_leads_.empty() ? LimitAccount::Duration::max() : *own_leads_.begin();
+    }
+    [[nodiscard]] bool has_limit(const AccountId& id) const;
     [[nodiscard]] bool limits_concurrency() const noexcept;
     [[nodiscard]] LimitAccount& account(const AccountId& id);          // opens it if necessary
     [[nodiscard]] const LimitAccount* find(const AccountId& id) const; // null unless it is open
@@ -64,6 +74,9 @@ private:
 
     std::chrono::milliseconds lease_;
     std::vector<Limit> limits_;
+    std::map<AccountId, Limit> own_limits_;
+    std::multiset<LimitAccount::Duration> own_leads_;
+    std::size_t own_concurrencies_ = 0;
     std::map<AccountId, LimitAccount> accounts_;
     std::multimap<const Job*, Charge> charges_;
 };

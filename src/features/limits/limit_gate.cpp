@@ -1,6 +1,7 @@
 #include "features/limits/limit_gate.hpp"
 
 #include "core/engine/claim/schema_tracker.hpp"
+#include "core/foundation/base/value_conversions.hpp"
 
 #include <rowq/internal/text.hpp>
 
@@ -22,6 +23,20 @@ bool reads_every_queue(const TableSpec& table) {
     return table.all_fifo_groups() && !table.ordered_by_key();
 }
 
+constexpr auto without_token = claim::ExcludedKeys::Reason::gate;
+
+// Returns whether the limit concerns the subscription, and removes what it need not enforce.
+bool fit_to(const claim::Queue& queue, const IsOwnQueue& is_own_queue, Limit& limit) {
+    const TableSpec& table = queue.table;
+    if (reads_every_queue(table) ? limit.queue == queue.dead_letter : !is_own_queue(limit.queue))
+        return false;
+    // Without batches, a FIFO group runs one job at a time anyway.
+    if (table.fifo() && queue.batch == 1 &&
+        (limit.per_partition_key || limit.partition_key || !table.ordered_by_key()))
+        limit.concurrency.reset();
+    return true;
+}
+
 Planner::Config planner_config(const claim::Queue& queue, std::chrono::milliseconds poll_interval) {
     const TableSpec& table = queue.table;
     return {
@@ -41,19 +56,23 @@ Planner::Config planner_config(const claim::Queue& queue, std::chrono::milliseco
 } // namespace
 
 Limits select_limits(
-    const claim::Queue& queue, std::span<const Limit> limits,
-    const std::function<bool(const std::string&)>& is_own_queue) {
+    const claim::Queue& queue, std::vector<Limit> limits, const IsOwnQueue& is_own_queue,
+    std::span<const std::string> with_own_limits) {
     const TableSpec& table = queue.table;
+    std::vector<Limit> fitted;
+    for (Limit& limit : limits) {
+        if (fit_to(queue, is_own_queue, limit) && (limit.concurrency || limit.rate))
+            fitted.push_back(std::move(limit));
+    }
+    for (const auto& name : with_own_limits) {
+        const auto covers_its_keys = [&](const Limit& limit) {
+            return limit.per_partition_key && (name.empty() || limit.queue == name);
+        };
+        if (std::ranges::none_of(fitted, covers_its_keys))
+            fitted.push_back({name.empty() ? queue.name : name, true});
+    }
     Limits selected;
-    for (Limit limit : limits) {
-        if (reads_every_queue(table) ? limit.queue == queue.dead_letter
-                                     : !is_own_queue(limit.queue))
-            continue;
-        // Without batches, a FIFO group runs one job at a time anyway.
-        if (table.fifo() && queue.batch == 1 &&
-            (limit.per_partition_key || !table.ordered_by_key()))
-            limit.concurrency.reset();
-        if (!limit.concurrency && !limit.rate) continue;
+    for (Limit& limit : fitted) {
         if (!limit.per_partition_key || table.keyed() || table.ordered_by_key()) {
             selected.all.push_back(std::move(limit));
             continue;
@@ -66,6 +85,15 @@ Limits select_limits(
             limit.queue.empty() ? "the table" : "queue " + printable(limit.queue));
     }
     return selected;
+}
+
+std::vector<Limit> fit_own_limits(
+    const claim::Queue& queue, std::span<const Limit> changed, const IsOwnQueue& is_own_queue) {
+    std::vector<Limit> fitted;
+    for (Limit limit : changed) {
+        if (fit_to(queue, is_own_queue, limit)) fitted.push_back(std::move(limit));
+    }
+    return fitted;
 }
 
 // Claims from the partition keys in turn, and searches for keys as needed.
@@ -160,7 +188,8 @@ LimitGate::LimitGate(
     : sender_(sender),
       planner_(planner_config(queue_, poll_interval)),
       limiter_(queue_, runtime, holder_locks, planner_.book(), mutex_) {
-    if (queue_.key_plans) due_keys_.emplace(queue_);
+    if (queue_.key_plans) due_keys_.emplace(queue_, strategy_.key_watch());
+    if (queue_.table.fair()) strategy_.key_watch().set_wanted(true);
 }
 
 Admitted LimitGate::claim(const Request& request, const Names& paused) {
@@ -168,6 +197,12 @@ Admitted LimitGate::claim(const Request& request, const Names& paused) {
     Lock lock(mutex_);
     auto plan = planner_.begin(request.limit, queue_.timeline.now(), paused);
     plan.allowance.lead = request.max_wait;
+    auto& excluded = strategy_.excluded_keys();
+    for (const auto& [key, until] : plan.without_token) excluded.set(without_token, key, until);
+    plan.is_excluded_key = [&](const Value& key) {
+        const auto text = excluded.size() > 0 ? as_text(key) : std::nullopt;
+        return text && excluded.contains(*text, queue_.timeline.now());
+    };
     try {
         // The question would read a bloated head, which the claim skips.
         const bool asks_first = planner_.needs_due_jobs(plan) && !strategy_.has_bloated_head();
@@ -205,6 +240,10 @@ bool LimitGate::has_due_jobs(Lock& lock, const claim::Filter& filter) {
     const Time now = queue_.timeline.now();
     if (planner_.knows_of_due_jobs(now)) return true;
     const bool found = unlocked(lock, [&] {
+        // The question would read the keys that wait. A watch does not know about jobs without a key.
+        if (strategy_.key_watch().catch_up())
+            return strategy_.key_watch().has_candidates() ||
+                   (due_keys_ && due_keys_->has_jobs_without_key());
         auto inputs = queue_.inputs(filter);
         inputs.ids = queue_.dialect.list_of(std::array{Id(queue_.name)});
         const auto due = claim::retry_on_schema_change(queue_, [&] {
@@ -218,13 +257,12 @@ bool LimitGate::has_due_jobs(Lock& lock, const claim::Filter& filter) {
 }
 
 ClaimResult LimitGate::claim_jobs(ClaimPlan& plan, const Request& request) {
-    return sender_.claim(
-        {plan.size, request.stop, request.filter}, plan.excluded,
-        [&](const ClaimRequest& narrowed) {
-            if (!plan.takes_turns) return strategy_.claim(narrowed);
-            strategy_.recover_expired_jobs(narrowed.filter);
-            return KeyTurns(*this, plan, narrowed).claim();
-        });
+    const ClaimRequest sized{plan.size, request.stop, request.filter};
+    if (!plan.takes_turns) return sender_.claim(sized, plan.excluded);
+    return sender_.claim(sized, plan.excluded, [&](const ClaimRequest& narrowed) {
+        strategy_.recover_expired_jobs(narrowed.filter);
+        return KeyTurns(*this, plan, narrowed).claim();
+    });
 }
 
 void LimitGate::wake() {
@@ -246,13 +284,33 @@ void LimitGate::adopt(const Content& job, const claim::Cancellation& signal) {
 void LimitGate::finish(
     const Content& job, const claim::Cancellation& signal, bool unstarted, Time now) noexcept {
     const Lock lock(mutex_);
-    planner_.finish(job, signal, unstarted, now);
+    if (planner_.finish(job, signal, unstarted, now) && job.partition_key)
+        strategy_.excluded_keys().set(without_token, *job.partition_key, {});
 }
 
 bool LimitGate::set_limits(const Limits& limits, std::shared_ptr<const sql::LimitSql> sql) {
     const Lock lock(mutex_);
     if (limits.any()) limiter_.open(std::move(sql));
-    return planner_.set_limits(limits);
+    if (!planner_.set_limits(limits)) return false;
+    strategy_.excluded_keys().clear(without_token);
+    if (queue_.key_plans)
+        strategy_.key_watch().set_wanted(
+            queue_.table.fair() || std::ranges::any_of(limits.all, &Limit::per_partition_key));
+    return true;
+}
+
+bool LimitGate::set_own_limits(std::span<const Limit> changed) {
+    const Lock lock(mutex_);
+    for (const Limit& limit : changed) {
+        planner_.set_own_limit(limit);
+        strategy_.excluded_keys().set(without_token, limit.partition_key.value(), {});
+    }
+    return !changed.empty();
+}
+
+std::vector<std::string> LimitGate::queues_with_own_limits() const {
+    const Lock lock(mutex_);
+    return planner_.book().queues_with_own_limits();
 }
 
 bool LimitGate::is_limited() const {

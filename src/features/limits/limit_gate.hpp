@@ -13,10 +13,17 @@
 
 namespace rowq::detail::limits {
 
-// Selects from the limits of a table. `is_own_queue` compares a name with the subscription's queue.
+// Compares a name with the subscription's queue.
+using IsOwnQueue = std::function<bool(const std::string&)>;
+
+// Selects from the limits of a table. Each queue in `with_own_limits` gets a limit per key, if need be without values.
 [[nodiscard]] Limits select_limits(
-    const claim::Queue& queue, std::span<const Limit> limits,
-    const std::function<bool(const std::string&)>& is_own_queue);
+    const claim::Queue& queue, std::vector<Limit> limits, const IsOwnQueue& is_own_queue,
+    std::span<const std::string> with_own_limits = {});
+
+// Selects from the limits of single keys that have changed.
+[[nodiscard]] std::vector<Limit> fit_own_limits(
+    const claim::Queue& queue, std::span<const Limit> changed, const IsOwnQueue& is_own_queue);
 
 // Takes each claim through the steps of the Planner, and does the I/O between them: the Limiter gets
 // slots and tokens, DueKeys finds partition keys, and the claim strategy takes the jobs.
@@ -36,6 +43,9 @@ public:
 
     // Returns whether the limits have changed. Call it through Consumer::change_gate().
     bool set_limits(const Limits& limits, std::shared_ptr<const sql::LimitSql> sql);
+    // Likewise, for the result of fit_own_limits(). Call set_limits() afterwards.
+    bool set_own_limits(std::span<const Limit> changed);
+    [[nodiscard]] std::vector<std::string> queues_with_own_limits() const;
     [[nodiscard]] bool is_limited() const;
 
     [[nodiscard]] bool is_active() const override { return queue_.table.fair() || is_limited(); }

@@ -13,19 +13,9 @@ namespace rowq::detail::limits {
 namespace {
 
 Limit decode_limit(const db::Result& rows, std::size_t row) {
-    const auto number = [&](std::size_t column, std::int64_t max,
-                            std::int64_t strictest) -> std::optional<std::int64_t> {
-        const Value& value = rows.at(row, column);
-        if (std::holds_alternative<Null>(value)) return std::nullopt;
-        return std::clamp<std::int64_t>(as_integer(value).value_or(strictest), 1, max);
-    };
-    Limit limit{
-        as_text(rows.at(row, 0)).value_or(""), as_integer(rows.at(row, 1)).value_or(0) != 0,
-        number(2, max_limit, 1)};
-    const std::int64_t longest = max_rate_period.count();
-    const std::chrono::milliseconds period(number(4, longest, longest).value_or(longest));
-    if (const auto jobs = number(3, max_limit, 1))
-        limit.rate = Rate{*jobs, period, number(5, max_limit, 1)};
+    Limit limit = control::decode_limit_values(rows.row(row).subspan(2, 4));
+    limit.queue = as_text(rows.at(row, 0)).value_or("");
+    limit.per_partition_key = as_integer(rows.at(row, 1)).value_or(0) != 0;
     return limit;
 }
 
@@ -62,7 +52,11 @@ std::string limit_problem(const TableSpec& table, const Limit& limit) {
             max_limit);
     if (rate.period.count() < 1 || rate.period > max_rate_period)
         return "the period of a rate must be between 1 ms and 31 days";
-    if (limit.per_partition_key && !table.has(Role::partition_key))
+    if (limit.partition_key && limit.per_partition_key)
+        return "a limit is for each key or for one: set per_partition_key or partition_key, not both";
+    if (limit.partition_key && !control::is_shared_key(*limit.partition_key))
+        return control::shared_key_requirement();
+    if ((limit.per_partition_key || limit.partition_key) && !table.has(Role::partition_key))
         return "a limit per key needs a partition key: add one to the table's description";
     return limit_queue_problem(table, limit.queue);
 }
@@ -71,17 +65,12 @@ void reject_limit(const TableSpec& table, const std::string& problem) {
     if (!problem.empty()) throw Error(ErrorCode::invalid_config, problem).at(table.name(), "");
 }
 
-Value integer_or_null(std::optional<std::int64_t> number) {
-    return number ? Value{*number} : Value{};
-}
-
 db::Call limit_call(const db::Query& query, const Limit& limit, Value declaration) {
-    const auto& rate = limit.rate;
-    return db::make_call(
-        query, {limit.queue, std::int64_t{limit.per_partition_key},
-                integer_or_null(limit.concurrency), rate ? Value{rate->jobs} : Value{},
-                rate ? Value{std::int64_t{rate->period.count()}} : Value{},
-                rate ? integer_or_null(rate->burst) : Value{}, std::move(declaration)});
+    auto call = db::make_call(query, {limit.queue, std::int64_t{limit.per_partition_key}});
+    for (auto& value : control::encode_limit_values(limit.concurrency, limit.rate))
+        call.parameters.push_back(std::move(value));
+    call.parameters.push_back(std::move(declaration));
+    return call;
 }
 
 } // namespace

@@ -17,9 +17,7 @@ namespace rowq::detail::limits {
 using KnownLimits =
     control::LastKnown<std::pair<std::string, bool>, Limit>; // by queue and per_partition_key
 
-// Decodes the result of LimitSql::select_limits. Values that are out of range, as after an edit with SQL,
-// become the nearest valid ones. Those that are not integers become the strictest valid ones, so that a
-// damaged row never lifts a limit.
+// Decodes the result of LimitSql::select_limits; see decode_limit_values().
 [[nodiscard]] KnownLimits::Rows decode_limits(const db::Result& rows);
 
 // Both throw `invalid_config` for a mistake.

@@ -44,6 +44,15 @@ bool Planner::set_limits(const Limits& limits) {
     return true;
 }
 
+void Planner::set_own_limit(const Limit& own) {
+    const auto& key = own.partition_key.value();
+    book_.set_own_limit(
+        {config_.reads_every_queue ? own.queue : "", key_usage_row(config_.database, key)}, own);
+    throttled_.erase(config_.reads_every_queue ? own.queue : key);
+    wake();
+    ++version_;
+}
+
 Restrictions Planner::restrictions(Time now) const {
     using Prefetch = Restrictions::Prefetch;
     Restrictions restrictions{.version = version_};
@@ -51,7 +60,7 @@ Restrictions Planner::restrictions(Time now) const {
     if (config_.fair || limits_) restrictions.prefetch = Prefetch::minimal;
     if (!limits_) return restrictions;
 
-    auto wait = max_wait_in_slot;
+    auto wait = std::min(max_wait_in_slot, book_.max_own_lead());
     for (const auto& limit : limits_->all) {
         const auto* account = limit.per_partition_key ? nullptr : book_.find({limit.queue});
         if (account != nullptr)
@@ -90,8 +99,17 @@ ClaimPlan Planner::begin(std::size_t jobs, Time now, Names paused) {
 
 // Asks the accounts each time, so that no end of a job and no refund can be missed.
 void Planner::apply_throttles(ClaimPlan& plan, Time now) {
+    const bool are_many =
+        throttled_.size() >= claim::KeyWatch::many_keys && !config_.reads_every_queue;
     std::erase_if(throttled_, [&](const auto& entry) {
         const auto& [name, throttle] = entry;
+        const auto* const account = are_many ? book_.find(throttle.account) : nullptr;
+        const Time next_token =
+            std::max(throttle.not_before, account != nullptr ? account->next_token() : Time{});
+        if (are_many && next_token > now + recheck_interval) {
+            plan.without_token.emplace_back(name, next_token);
+            return true;
+        }
         const Time until = throttle.not_before > now
                                ? throttle.not_before
                                : book_.account(throttle.account).await_room(now);
@@ -124,6 +142,11 @@ void Planner::fit_size(ClaimPlan& plan, Time now) {
 // can run side by side. A batch holds the jobs of one key, and counts as one job.
 Planner::Shares Planner::next_turns(ClaimPlan& plan, std::size_t jobs) {
     auto shares = turns_.take(config_.batches ? 1 : jobs);
+    std::erase_if(shares, [&](const claim::KeyShare& share) {
+        const bool is_excluded = plan.is_excluded_key && plan.is_excluded_key(share.key);
+        if (is_excluded) turns_.remove(share.key);
+        return is_excluded;
+    });
     for (auto& share : shares) {
         if (config_.batches) share.limit = jobs;
         if (const auto id = key_account(plan, share.key))
@@ -136,7 +159,7 @@ void Planner::fit_turns(ClaimPlan& plan, Shares& shares) {
     for (auto& share : shares) {
         const auto id = key_account(plan, share.key);
         if (!id) continue;
-        auto& entry = plan.allowance.entries.at(*id);
+        auto& entry = plan.allowance.entries[*id]; // new if the key has just got its own limit
         share.limit =
             std::min(share.limit, static_cast<std::size_t>(entry.grant.jobs - entry.planned));
         entry.planned += static_cast<std::int64_t>(share.limit);
@@ -156,7 +179,7 @@ void Planner::end_turns(ClaimPlan& plan, const Shares& shares, claim::ClaimResul
         if (share.exhausted) {
             turns_.remove(share.key);
             plan.exhausted.insert(share.key);
-        } else if (id && plan.allowance.entries.at(*id).is_short && turns_.contains(share.key)) {
+        } else if (id && plan.allowance.entries[*id].is_short && turns_.contains(share.key)) {
             throttle_key(plan, share.key, *id);
         }
     }
@@ -173,8 +196,11 @@ void Planner::throttle_key(ClaimPlan& plan, const Value& key, const AccountId& i
         throttled_[as_text(key).value()] = {id, key};
 }
 
+// Where polls take the place of notifications, no wake-up announces the job of another key. So each poll must search.
 bool Planner::knows_all_keys(Time now) const noexcept {
-    return !throttled_.empty() && now < next_search_ && searched_wake_ups_ == wake_ups_;
+    constexpr std::chrono::milliseconds max_age{150};
+    return !throttled_.empty() && searched_wake_ups_ == wake_ups_ &&
+           now < std::min(next_search_, next_search_ - config_.search_interval + max_age);
 }
 
 std::vector<Value> Planner::known_keys(const ClaimPlan& plan) const {
@@ -186,6 +212,7 @@ std::vector<Value> Planner::known_keys(const ClaimPlan& plan) const {
 }
 
 void Planner::add_keys(const ClaimPlan& plan, DueKeys::Found found, bool completes, Time now) {
+    if (plan.is_excluded_key) std::erase_if(found.keys, plan.is_excluded_key);
     if (!found.keys.empty()) saw_due_jobs(now);
     std::erase_if(found.keys, [&](const Value& key) { return plan.exhausted.contains(key); });
     // Processes that visit the keys in the same order catch up with each other, and then all ask
@@ -262,7 +289,7 @@ void Planner::wait_for_limit(const ClaimPlan& plan, Admitted& result, Time now) 
     result.blocked = true;
     result.limited_until = plan.retry_at;
     Time time = std::min<Time>(plan.retry_at, now + recheck_interval);
-    if (knows_all_keys(now)) time = std::min(time, next_search_);
+    if (!throttled_.empty() && now < next_search_) time = std::min(time, next_search_);
     result.rescan_at = std::min(result.rescan_at.value_or(time), time);
     // Throttled keys slow nothing down as long as other keys keep the workers busy.
     if (result.rows.empty() || !result.full) mark_reached(plan.waits_for_slot, now);
@@ -277,18 +304,30 @@ void Planner::adopt(const Content& job, const LimitBook::Job& signal) {
     for (const auto& id : accounts_of({.limits = limits_}, job)) book_.adopt(signal, id);
 }
 
-void Planner::finish(
+bool Planner::finish(
     const Content& job, const LimitBook::Job& signal, bool unstarted, Time now) noexcept {
-    if (!book_.finish(signal, unstarted, now) || !unstarted || name_of(job) == nullptr) return;
+    if (!book_.finish(signal, unstarted, now) || !unstarted || name_of(job) == nullptr)
+        return false;
     if (const auto found = throttled_.find(*name_of(job)); found != throttled_.end())
-        found->second.not_before = {}; // its token is back
+        found->second.not_before = {};
+    return true;
 }
 
 std::optional<AccountId> Planner::key_account(const ClaimPlan& plan, const Value& key) const {
     const Limit* const limit = limit_per_key(plan.limits);
     const auto text = limit != nullptr ? as_text(key) : std::nullopt;
     if (!text) return std::nullopt;
-    return AccountId{limit->queue, key_usage_row(config_.database, *text)};
+    return account_of_key(plan, *limit, *text);
+}
+
+// Without values for all keys, only those with their own have an account. One that has asked for room keeps it.
+std::optional<AccountId> Planner::account_of_key(
+    const ClaimPlan& plan, const Limit& limit, const std::string& key) const {
+    AccountId id{limit.queue, key_usage_row(config_.database, key)};
+    if (limit.concurrency || limit.rate || plan.allowance.entries.contains(id) ||
+        book_.has_limit(id))
+        return id;
+    return std::nullopt;
 }
 
 // A queue column on MySQL usually ignores case, so that a job may spell its queue differently.
@@ -302,8 +341,8 @@ std::vector<AccountId> Planner::accounts_of(const ClaimPlan& plan, const Content
         if (config_.reads_every_queue && row_of(limit.queue) != row_of(job.queue)) continue;
         if (!limit.per_partition_key)
             accounts.push_back({limit.queue, queue_usage_row});
-        else if (key)
-            accounts.push_back({limit.queue, row_of(*key)});
+        else if (auto id = key ? account_of_key(plan, limit, *key) : std::nullopt)
+            accounts.push_back(std::move(*id));
     }
     return accounts;
 }

@@ -6,6 +6,7 @@
 #include "features/limits/limit_book.hpp"
 #include "features/limits/turn_order.hpp"
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -49,6 +50,10 @@ struct ClaimPlan {
     Time retry_at = Time::max();    // if a limit holds jobs back: when it may have room
     bool waits_for_slot = false;    // such a limit has no free slot
     std::uint64_t wake_ups = 0;     // how many preceded it
+    // The keys that the planner has forgotten, and that the caller must exclude until these times.
+    std::vector<std::pair<std::string, Time>> without_token = {};
+    std::function<bool(const Value&)> is_excluded_key =
+        {}; // by the caller; such a key gets no turn
 
     void cancel() noexcept {
         size = 0;
@@ -69,7 +74,8 @@ struct ClaimPlan {
 // The earlier steps avoid claiming jobs that it would reject.
 //
 // A key or FIFO group whose limit is reached is *throttled*: it costs no statement until its account
-// may have room. When one of its jobs ends, the next job gets that slot with a single claim.
+// may have room. When one of its jobs ends, the next job gets that slot with a single claim. Each claim
+// looks at all throttled keys, so if they are many, those that wait long for a token are left to the caller.
 //
 // Has no I/O, lock or clock. Not thread safe.
 class Planner {
@@ -98,10 +104,13 @@ public:
     explicit Planner(Config config) : config_(std::move(config)) {}
 
     bool set_limits(const Limits& limits); // returns whether they have changed
-    void wake() noexcept { ++wake_ups_; }  // a job may have become due
+    // `own` has a partition key. It takes effect only beside a limit per key, which may have no values.
+    void set_own_limit(const Limit& own);
+    void wake() noexcept { ++wake_ups_; } // a job may have become due
     [[nodiscard]] bool limited() const noexcept { return limits_ != nullptr; }
     [[nodiscard]] Restrictions restrictions(Time now) const;
     [[nodiscard]] LimitBook& book() noexcept { return book_; }
+    [[nodiscard]] const LimitBook& book() const noexcept { return book_; }
 
     // With limits, a plan must end with admit(), even after an error. Throws `invalid_config` if a limit cannot
     // be enforced. The claim leaves out the `paused` FIFO groups.
@@ -138,7 +147,8 @@ public:
 
     // See LimitBook.
     void adopt(const Content& job, const LimitBook::Job& signal);
-    void finish(
+    // Returns whether a token is back.
+    bool finish(
         const Content& job, const LimitBook::Job& signal, bool unstarted, Time now) noexcept;
 
 private:
@@ -151,6 +161,8 @@ private:
 
     [[nodiscard]] std::optional<AccountId> key_account(
         const ClaimPlan& plan, const Value& key) const;
+    [[nodiscard]] std::optional<AccountId> account_of_key(
+        const ClaimPlan& plan, const Limit& limit, const std::string& key) const;
     [[nodiscard]] std::vector<AccountId> accounts_of(
         const ClaimPlan& plan, const Content& job) const;
     [[nodiscard]] const std::string* name_of(const Content& job) const noexcept;

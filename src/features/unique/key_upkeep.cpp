@@ -4,6 +4,7 @@
 #include "core/engine/transition/claim_guard.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/query/server_clock.hpp"
+#include "core/storage/sql/states/job_view.hpp"
 #include "features/control/shared_state.hpp"
 #include "features/unique/sql/unique_keys.hpp"
 
@@ -176,15 +177,23 @@ private:
 
     // Completes the pushes with `replace` that found their job running, if that run has failed.
     void delete_replaced_jobs() const {
+        std::vector<Value> partition_keys; // which may have waited for these jobs
         const auto remove = [&](db::Transaction& in, const sql::TableSql& t,
                                 std::span<const Contest> contests) {
             std::vector<db::Call> deletions;
             std::map<lifecycle::Event, std::vector<Id>> replaced;
+            std::vector<Id> holders;
             for (const auto& one : contests) {
+                holders.push_back(one.holder);
                 replaced[lifecycle::replacement_of(
                              one.holder_marker, one.deferred_marker.job_group)]
                     .push_back(one.holder);
                 deletions.push_back(query::bind(sql_.remove, {.id = one.holder}));
+            }
+            if (queue_.table.ordered_by_key() && !holders.empty()) {
+                const auto select = sql::select_keys_of_jobs(t, holders);
+                const auto found = in.run(std::array{query::bind(select, {})}).front();
+                partition_keys.assign(found.values.begin(), found.values.end());
             }
             const auto now = queue_.clock.now();
             claim::Effects effects;
@@ -195,6 +204,7 @@ private:
             return in.finish(claim::effect_calls(effects, std::move(deletions)));
         };
         change_holders(sql_.replacing, 2, remove);
+        for (const auto& key : partition_keys) consumer_.supervisor().announce_change(as_text(key));
     }
 
     // A redrive or a move can defer a job behind one that waits for it, or in strict order behind one that follows

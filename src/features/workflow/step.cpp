@@ -177,7 +177,11 @@ void OpenSteps::store_failure(Record& step, const StepFailed& failure, Outcome o
     failed.state = is_final ? State::failed : State::open;
     failed.until = is_final ? std::nullopt : std::optional(call_.store.now() + outcome.delay());
     step = run().recorder.store(std::move(failed));
-    if (is_snooze) return;
+    if (is_snooze) {
+        const std::lock_guard lock(mutex_);
+        pause_ = std::max(pause_, outcome.pauses());
+        return;
+    }
 
     const auto reported =
         consume::as_job_failure(failure_of(step), is_final ? dead_letter() : outcome);
@@ -210,7 +214,9 @@ std::vector<StepResult> OpenSteps::end() {
     postponed.failure = first_failure_;
     if (next_attempt) {
         const auto delay = *next_attempt - call_.store.now();
-        postponed.outcome = first_failure_ ? retry_after(delay) : snooze(delay);
+        postponed.outcome = Outcome(
+            first_failure_ ? Outcome::Type::retry_after : Outcome::Type::snooze,
+            retry_after(delay).delay(), pause_);
     }
     if (next_attempt || (!is_replay_ && run().context->replays->begin_for(run().id)))
         run().recorder.halt(std::make_exception_ptr(postponed));

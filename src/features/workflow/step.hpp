@@ -60,6 +60,7 @@ private:
     mutable std::mutex mutex_; // guards what follows
     std::deque<std::size_t> unstarted_;
     std::optional<JobFailure> first_failure_; // of those that are retried; the run ends with it
+    PauseScope pause_ = PauseScope::none;     // the widest that a step has asked for
 };
 
 } // namespace rowq::detail::workflow

@@ -1,6 +1,7 @@
 #include "features/workflow/wake_pass.hpp"
 
 #include "core/storage/sql/claims/settlement.hpp"
+#include "features/control/rules.hpp"
 #include "features/history/run_records.hpp"
 #include "features/workflow/death_hooks.hpp"
 #include "features/workflow/effects.hpp"
@@ -308,8 +309,14 @@ void WakePass::skip(const std::string& job, std::chrono::seconds delay) {
 // A job that ends can make another one due too: the next of its FIFO group.
 void WakePass::wake_queues() const {
     std::set<std::string> queues;
-    for (const auto& one : changes_) queues.insert(one.job.queue);
+    std::vector<std::string> keys;
+    for (const auto& one : changes_) {
+        queues.insert(one.job.queue);
+        if (one.job.partition_key) keys.push_back(*one.job.partition_key);
+    }
     for (const auto& queue : queues) store_.wake(queue);
+    control::announce_changed_keys(
+        *store_.database(), store_.described().name(), &sql_.control(), std::move(keys));
 }
 
 void resolve_now(Store& store, const std::set<std::string>& subjects) noexcept try {

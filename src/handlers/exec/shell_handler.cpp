@@ -189,14 +189,18 @@ public:
         const std::string text(buffer.data(), static_cast<std::size_t>(size));
         if (const auto outcome = parse(text)) return outcome;
         throw JobFailure(
-            R"(ROWQ_OUTCOME must hold "retry_after DURATION", "snooze DURATION" or "drop")",
+            R"(ROWQ_OUTCOME must hold "retry_after DURATION", "snooze DURATION [pause=key|queue]" or "drop")",
             std::nullopt, text);
     }
 
 private:
     [[nodiscard]] static std::optional<Outcome> parse(const std::string& text) try {
-        std::string name, delay, rest;
-        std::istringstream(Input::of(text, "ROWQ_OUTCOME").text()) >> name >> delay >> rest;
+        std::string name, delay, rest, more;
+        std::istringstream(Input::of(text, "ROWQ_OUTCOME").text()) >> name >> delay >> rest >> more;
+        if (name == "snooze" && rest.starts_with("pause=") && more.empty()) {
+            if (const auto pause = parse_pause_scope(rest.substr(rest.find('=') + 1)))
+                return snooze(rowq::parse_duration(delay), *pause);
+        }
         if (name == "drop" && delay.empty()) return drop();
         if (name == "snooze" && rest.empty()) return snooze(rowq::parse_duration(delay));
         if (name == "retry_after" && rest.empty()) return retry_after(rowq::parse_duration(delay));

@@ -200,7 +200,15 @@ Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
     }
     const auto answer = excerpt();
     if (status_class == StatusClass::rejected) throw JobFailure(reason, dead_letter(), answer);
+    constexpr int too_many_requests = 429;
     const auto delay = parse_retry_after(reply.retry_after, unix_now());
+    // The other jobs of the key would each meet the same answer, and use up their attempts.
+    if (delay && reply.status == too_many_requests && delivery.partition_key()) {
+        if (delivery.log_limit() > 0)
+            delivery.log(answer.empty() ? reason : reason + ": " + answer);
+        return snooze(
+            std::max<std::chrono::microseconds>(*delay, std::chrono::seconds(1)), PauseScope::key);
+    }
     throw JobFailure(reason, delay ? std::optional(retry_after(*delay)) : std::nullopt, answer);
 }
 

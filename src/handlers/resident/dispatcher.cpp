@@ -156,7 +156,10 @@ Outcome read_outcome(const Members& message) {
         Members::reject("outcome", "ack, drop, retry, retry_after, snooze or dead_letter");
     const auto delay = message.time_left("delay");
     if (!delay) Members::reject("delay", "given for this outcome");
-    return name == "snooze" ? snooze(*delay) : retry_after(*delay);
+    const auto pause = parse_pause_scope(message.text("pause").value_or("none"));
+    if (!pause || (pause != PauseScope::none && name != "snooze"))
+        Members::reject("pause", "key or queue, and given only for a snooze");
+    return name == "snooze" ? snooze(*delay, *pause) : retry_after(*delay);
 }
 
 Json Dispatcher::call(const Json& message) {

@@ -33,7 +33,7 @@ private:
     std::optional<Publisher<std::string>> publisher_;
 };
 
-// Reads the members "outcome" and "delay". Throws Error `invalid_config`.
+// Reads the members "outcome", "delay" and "pause". Throws Error `invalid_config`.
 [[nodiscard]] Outcome read_outcome(const Members& message);
 
 // Carries out the calls that one connection makes for one job. Destroying it abandons a step that is open.

@@ -11,6 +11,7 @@
 #include "features/workflow/sql/workflow_queries.hpp"
 #include "features/workflow/wake_pass.hpp"
 #include "operations/admin/bulk_change.hpp"
+#include "operations/admin/changed_keys.hpp"
 #include "operations/admin/doctor/doctor.hpp"
 #include "operations/admin/erasure.hpp"
 #include "operations/admin/error_groups.hpp"
@@ -18,7 +19,9 @@
 #include "operations/admin/history.hpp"
 #include "operations/admin/job_list.hpp"
 #include "operations/admin/job_tables.hpp"
+#include "operations/admin/key_report.hpp"
 #include "operations/admin/limits.hpp"
+#include "operations/admin/pauses.hpp"
 #include "operations/admin/queue_stats.hpp"
 #include "operations/admin/schedules.hpp"
 #include "operations/admin/source.hpp"
@@ -102,14 +105,18 @@ CancelResult cancel_job(
     const control::JobCanceller canceller(
         target.database, view, effect, transition_effects(target), recorder_for(target),
         target.database.lock_limits(default_lock_timeout));
+    ChangedKeys keys(tables, deletes);
+    keys.note(view.t, {&*id, 1});
     auto job = canceller.attempt(*id, 0, target.now);
     if (job.result != CancelResult::requested) {
+        keys.announce();
         withdraw_requests(tables, job.result == CancelResult::not_found ? *id : job.id);
         return job.result;
     }
 
     // The job may end meanwhile, by its handler's outcome or by a worker that serves the request.
     request_and_wait(target, canceller, effect, {&job, 1}, wait);
+    keys.announce();
     const auto result = job.result;
     if (result == CancelResult::finished && was_cancelled(tables, view, job.id))
         return CancelResult::cancelled;
@@ -132,15 +139,17 @@ public:
           filter_{.state = filter.state},
           is_unfiltered_(
               !filter.all && !filter.state && !filter.queue && filter.ids.is_any() &&
-              !filter.error && !filter.search && !filter.kind && !filter.fingerprint),
+              !filter.error && !filter.search && !filter.kind && !filter.fingerprint &&
+              !filter.partition_key),
           inputs_{.now = tables_.target().now, .due_at = tables_.target().now} {
         if (options.limit && *options.limit < 0)
             throw tables_.invalid("the limit must not be negative");
         // An unset variable in a script must not select nearly every job.
         if (!filter.state && filter.ids.is_any() &&
-            (filter.error == "" || filter.queue == "" || filter.search == "" || filter.kind == ""))
+            (filter.error == "" || filter.queue == "" || filter.search == "" || filter.kind == "" ||
+             filter.partition_key == ""))
             throw tables_.invalid(
-                "an empty error, queue, kind or search needs a state or ids as well");
+                "an empty error, queue, kind, key or search needs a state or ids as well");
         if (auto checked = tables_.checked(filter)) {
             filter_ = std::move(*checked);
             ids_ = std::exchange(filter_.ids, JobIds::any()).list();
@@ -508,45 +517,6 @@ Timestamp first_minute_of(const Target& target, std::chrono::minutes period) {
     return std::chrono::floor<minutes>(target.now) - period + minutes(1);
 }
 
-void check_queue_name(const TableSpec& table, const std::optional<std::string>& queue) {
-    if (!queue) return;
-    if (!table.has(Role::queue))
-        reject_argument(table, "the table has no queue column: leave the queue out");
-    if (queue->empty() || queue->size() > sql::max_shared_queue_bytes || !is_text_id(*queue))
-        reject_argument(
-            table, fmt::format(
-                       "the queue's name must be UTF-8 text of 1 to {} bytes",
-                       sql::max_shared_queue_bytes));
-}
-
-bool has_pause(control::SharedState& shared, const std::optional<std::string>& queue) {
-    return std::ranges::count(shared.directives().pauses, queue, &Pause::queue) > 0;
-}
-
-// These do not touch the job table, so they work while a migration has it locked.
-bool pause(
-    db::Database& database, const TableSpec& table, const std::optional<std::string>& queue) {
-    check_queue_name(table, queue);
-    auto shared = require_shared_state(database, table, "pausing a queue");
-    const bool was_paused = has_pause(shared, queue);
-    if (!was_paused) shared.pause(queue.value_or(""));
-    return !was_paused;
-}
-
-bool resume(
-    db::Database& database, const TableSpec& table, const std::optional<std::string>& queue) {
-    check_queue_name(table, queue);
-    auto shared = require_shared_state(database, table, "resuming a queue");
-    if (queue && has_pause(shared, std::nullopt))
-        reject_argument(
-            table, "the whole table is paused: resume it without naming a queue, and then pause "
-                   "the queues that should stay paused");
-    const bool was_paused = queue ? has_pause(shared, queue) : !shared.directives().pauses.empty();
-    shared.resume(
-        queue.value_or("")); // also releases workers that keep to a pause whose row is gone
-    return was_paused;
-}
-
 }} // namespace rowq::detail::admin
 
 namespace rowq {
@@ -562,6 +532,10 @@ TableInfo Admin::info() const { return admin::table_info(admin::JobTables(source
 
 TableStats Admin::stats(const StatsOptions& options) const {
     return admin::table_stats(admin::JobTables(source_->open()), options);
+}
+
+KeyReport Admin::keys(const KeyQuery& query) const {
+    return admin::key_report(admin::JobTables(source_->open()), query);
 }
 
 JobPage Admin::list(const JobQuery& query) const {
@@ -682,12 +656,14 @@ std::vector<WorkerInfo> Admin::lost_workers() const {
         .lost_workers();
 }
 
-bool Admin::pause(const std::optional<std::string>& queue) const {
-    return admin::pause(*source_->database(), source_->described(), queue);
+bool Admin::pause(const std::optional<std::string>& queue, const PauseOptions& options) const {
+    return admin::pause(*source_->database(), source_->described(), queue, options);
 }
 
-bool Admin::resume(const std::optional<std::string>& queue) const {
-    return admin::resume(*source_->database(), source_->described(), queue);
+bool Admin::resume(
+    const std::optional<std::string>& queue,
+    const std::optional<std::string>& partition_key) const {
+    return admin::resume(*source_->database(), source_->described(), queue, partition_key);
 }
 
 std::vector<Pause> Admin::pauses() const {
@@ -698,9 +674,12 @@ void Admin::set_limit(const Limit& limit) const {
     admin::set_limit(*source_->database(), source_->described(), limit);
 }
 
-bool Admin::delete_limit(const std::string& queue, bool per_partition_key) const {
+bool Admin::delete_limit(
+    const std::string& queue, bool per_partition_key,
+    const std::optional<std::string>& partition_key) const {
     return admin::delete_limit(
-        *source_->database(), source_->described(), queue, per_partition_key);
+        *source_->database(), source_->described(),
+        {.queue = queue, .per_partition_key = per_partition_key, .partition_key = partition_key});
 }
 
 std::vector<LimitStatus> Admin::limits() const {

@@ -2,6 +2,7 @@
 
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/db/conflict_retry.hpp"
+#include "operations/admin/changed_keys.hpp"
 #include "operations/admin/error_groups.hpp"
 #include "operations/admin/history.hpp"
 #include "operations/admin/scan_walker.hpp"
@@ -132,13 +133,18 @@ void BulkChange::change_table(const sql::JobView& view) {
 }
 
 void BulkChange::change_listed(const sql::JobView& view, std::span<const Id> ids) {
+    ChangedKeys keys(
+        tables_, event_ == lifecycle::Event::remove || event_ == lifecycle::Event::prune);
+    const bool may_free_keys = !options_.dry_run && filter_.state != JobState::done;
     while (!ids.empty() && remaining() > 0) {
         const auto size =
             std::min<std::int64_t>({bulk_rows_per_transaction, std::ssize(ids), remaining()});
         const auto batch = ids.first(static_cast<std::size_t>(size));
         ids = ids.subspan(batch.size());
+        if (may_free_keys) keys.note(view.t, batch);
         const auto count = change_batch(view_of_batch(view, batch), batch);
         changed_ += count;
+        if (count > 0) keys.announce();
         // Removing a job can make one due too: the next of its FIFO group.
         if (count > 0 && !options_.dry_run) source_.wake();
         if (options_.progress) options_.progress(changed_);

@@ -9,6 +9,7 @@
 #include "features/workflow/sql/promises.hpp"
 #include "features/workflow/sql/waits.hpp"
 #include "features/workflow/sql/workflow_queries.hpp"
+#include "operations/admin/changed_keys.hpp"
 #include "operations/admin/history.hpp"
 #include "operations/admin/remaining_copies.hpp"
 #include "operations/admin/workflows.hpp"
@@ -165,6 +166,7 @@ public:
         if (std::erase_if(left, [&](const Id& id) { return found_rows_.contains(id); }) > 0)
             query_.ids = std::move(left);
         if (traces_) erase_past_jobs();
+        if (traces_ && target_.table.keyed()) erase_rules();
         if (traces_ && query_.search) list_remaining_copies();
         if (!target_.table.has(Role::queue)) report_.notes.emplace_back(dead_letter_advice);
         report_.erased.assign(erased_.begin(), erased_.end());
@@ -244,7 +246,10 @@ private:
                 for (const auto& id : deleted) jobs.push_back({id, found_rows_[id]});
                 if (traces_) erase_traces(jobs, in);
             };
+            ChangedKeys keys(tables_, true);
+            keys.note(view.t, ids);
             db::retry_on_conflict(target_.database, [&] { return deletion.apply(ids); });
+            keys.announce();
             left = rows_of(view, ids);
         }
         erased_.insert(ids.begin(), ids.end());
@@ -259,6 +264,17 @@ private:
             in.run(claim::effect_calls(changes));
             erased_.insert(id);
         }
+    }
+
+    // A pause or a limit is an operator's decision, and protects the key's later jobs too.
+    void erase_rules() try {
+        const auto shared = require_shared_state(target_.database, target_.table, "");
+        if (!query_.dry_run && !erased_.empty()) shared.rules().forget_changed_keys();
+        if (query_.key && !shared.rules().of_key(*query_.key).empty())
+            report_.notes.emplace_back(
+                "the key has a pause or a limit of its own, which names it until an hour after you end that");
+    } catch (const Error& error) {
+        if (!control::is_unavailable(error)) throw;
     }
 
     // Includes the jobs whose rows were found, because a worker may have deleted such a row first.

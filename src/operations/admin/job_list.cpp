@@ -9,6 +9,7 @@
 #include "operations/admin/error_groups.hpp"
 #include "operations/admin/scan_walker.hpp"
 #include "operations/sql/job_queries.hpp"
+#include "operations/sql/key_queries.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -70,6 +71,7 @@ JobInfo read_job_info(
     job.attempt = shown_attempt(view, job, row[3]);
     job.worker = as_text(row[8]);
     job.kind = as_text(row[9]).value_or("");
+    job.partition_key = as_text(row[11]);
     if (sql::base_state(job.state) == JobState::dead) {
         const Role ended = view.t.has(Role::failed_at) ? Role::failed_at : Role::processed_at;
         job.failed_at = view.t.table.time(ended).decode(row[10]);
@@ -112,12 +114,30 @@ std::vector<std::pair<sql::JobScan, sql::KeyRange>> ranges_to_merge(
     return ranges;
 }
 
+// In a large table, one pass of the database finds the few jobs of a key much sooner than a walk would.
+std::optional<std::vector<Id>> few_jobs_of_key(const JobTables& tables, const JobFilter& filter) {
+    constexpr std::int64_t few = 1'000;
+    const auto& t = tables.view().t;
+    if (!filter.partition_key ||
+        tables.read(sql::select_excess_row(t, sql::from_id_range(t, {}, {}), small_table_rows))
+                .rows() == 0)
+        return std::nullopt;
+    const auto select = sql::select_jobs_of_key(tables.view(), filter, few + 1);
+    std::vector<Id> ids;
+    for (const auto& value : tables.read(select).values) {
+        if (auto id = query::decode_id(select, value)) ids.push_back(std::move(*id));
+    }
+    std::ranges::sort(ids);
+    return std::ssize(ids) <= few ? std::optional(std::move(ids)) : std::nullopt;
+}
+
 std::vector<ListStep> list_steps(
     const JobTables& tables, const JobFilter& filter, bool highest_ids_first) {
     const auto& view = tables.view();
     if (!filter.ids.is_any()) return {ListStep{.ids = filter.ids.list()}};
     if (highest_ids_first && filter.state && sql::base_state(*filter.state) == JobState::dead)
         return {ListStep{.descends = true}};
+    if (auto ids = few_jobs_of_key(tables, filter)) return {ListStep{.ids = std::move(*ids)}};
     std::vector<ListStep> steps;
     std::vector<Id> reported;
     if (filter.state == JobState::running) {

@@ -3,6 +3,7 @@
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/query/bind.hpp"
 #include "operations/admin/error_groups.hpp"
+#include "operations/admin/pauses.hpp"
 
 #include <fmt/format.h>
 
@@ -12,9 +13,7 @@
 namespace rowq::detail::admin {
 
 const Pause* LiveState::pause_of(std::string_view queue) const noexcept {
-    const auto found = std::ranges::find_if(
-        pauses, [&](const Pause& pause) { return !pause.queue || *pause.queue == queue; });
-    return found == pauses.end() ? nullptr : &*found;
+    return longest_pause(pauses, queue);
 }
 
 std::vector<WorkerProblem> LiveState::problems_of(const JobInfo& job) const {
@@ -46,6 +45,7 @@ LiveState read_live_state(const Target& target) try {
     if (shared.locate() != control::TableAccess::readable) return {};
     auto directives = shared.directives();
     LiveState live{true, shared.workers(), std::move(directives.pauses), {}, {}};
+    for (auto& pause : pauses_of_key(shared, "")) live.pauses.push_back(std::move(pause));
     for (const auto& request : directives.requests) {
         if (auto id = canonical_id(target, request.job))
             live.cancel_requests.push_back(std::move(*id));
@@ -56,13 +56,6 @@ LiveState read_live_state(const Target& target) try {
         }
     }
     return live;
-} catch (const Error& error) {
-    if (control::is_unavailable(error)) return {};
-    throw;
-}
-
-std::vector<Pause> read_pauses(db::Database& database, const TableSpec& table) try {
-    return require_shared_state(database, table, "").directives().pauses;
 } catch (const Error& error) {
     if (control::is_unavailable(error)) return {};
     throw;
@@ -85,10 +78,11 @@ JobTables::JobTables(Target target)
 }
 
 std::optional<JobFilter> JobTables::checked(JobFilter filter) const {
-    for (const auto* text : {&filter.queue, &filter.error, &filter.search, &filter.kind}) {
+    for (const auto* text :
+         {&filter.queue, &filter.error, &filter.search, &filter.kind, &filter.partition_key}) {
         if (*text && (!is_utf8(**text) || (*text)->find('\0') != std::string::npos))
             throw invalid(
-                "a filter's queue, kind, error and search must be UTF-8 without zero bytes");
+                "a filter's queue, kind, key, error and search must be UTF-8 without zero bytes");
     }
     if (filter.queue && !target_.table.has(Role::queue)) {
         if (!filter.queue->empty()) throw invalid("the table has no queue column: name no queue");
@@ -96,6 +90,8 @@ std::optional<JobFilter> JobTables::checked(JobFilter filter) const {
     }
     if (filter.kind && !target_.table.has(Role::kind))
         throw invalid("the table has no kind column: name no kind");
+    if (filter.partition_key && !target_.table.keyed())
+        throw invalid("the table has no partition key: name none");
     if (filter.fingerprint && !is_list_of_fingerprints(*filter.fingerprint))
         throw invalid(
             "a fingerprint has 16 hexadecimal digits, and a variant's 8 more: copy it from an error group");
@@ -173,7 +169,8 @@ TableInfo table_info(const JobTables& tables) {
         .has_unique_keys = table.has(Role::unique_key),
         .read_only_reason = read_only_reason(tables),
         .reuses_ids =
-            !reuse.empty() && query::fetch(target.database, sql::Statement(reuse), {}).rows() > 0};
+            !reuse.empty() && query::fetch(target.database, sql::Statement(reuse), {}).rows() > 0,
+        .has_partition_keys = table.keyed()};
 }
 
 bool is_wait_mark_value(const TableSpec& table, const Value& due_at) {

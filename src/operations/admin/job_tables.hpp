@@ -16,7 +16,7 @@ struct LiveState {
     // False if the control tables are missing, outdated or unreadable. The rest is then empty.
     bool available = false;
     std::vector<WorkerInfo> workers;
-    std::vector<Pause> pauses;
+    std::vector<Pause> pauses;       // of whole queues
     std::vector<Id> cancel_requests; // jobs that are to be cancelled or deleted once they are free
 
     struct Running {
@@ -27,16 +27,13 @@ struct LiveState {
     // about 1 s after it ends, or 5 s after its process has died.
     std::map<Id, Running> running;
 
-    // The pause that applies to a queue, or null.
+    // See longest_pause().
     [[nodiscard]] const Pause* pause_of(std::string_view queue) const noexcept;
     // What workers report about the job and, unless it has started, about its queue. One per code.
     [[nodiscard]] std::vector<WorkerProblem> problems_of(const JobInfo& job) const;
 };
 
 [[nodiscard]] LiveState read_live_state(const Target& target);
-
-// Like LiveState::pauses, but does not need the job table.
-[[nodiscard]] std::vector<Pause> read_pauses(db::Database& database, const TableSpec& table);
 
 // Throws `schema` with a hint if the control tables cannot be used; see SharedState::require().
 [[nodiscard]] control::SharedState require_shared_state(

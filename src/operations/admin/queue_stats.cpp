@@ -5,6 +5,7 @@
 #include "core/storage/sql/states/job_view.hpp"
 #include "features/workflow/sql/wakeups.hpp"
 #include "features/workflow/sql/workflow_queries.hpp"
+#include "operations/admin/held_keys.hpp"
 #include "operations/admin/job_list.hpp"
 #include "operations/admin/scan_walker.hpp"
 #include "operations/admin/workflows.hpp"
@@ -32,6 +33,7 @@ struct StateCounts {
 
 struct QueueCounts : StateCounts {
     std::map<std::string, StateCounts> kinds;
+    DueJobs held;
 };
 
 struct JobCounts {
@@ -413,6 +415,21 @@ JobCounts count_jobs(
     return JobCounter(tables, view, known).count(exact);
 }
 
+void count_held_jobs_apart(const JobTables& tables, JobCounts& counts, bool exact) {
+    HeldJobCounter counter(tables, exact);
+    for (auto& [name, queue] : counts.queues) {
+        auto jobs = queue[JobState::due].value > 0 ? counter.split(name) : std::nullopt;
+        if (!jobs) continue;
+        queue.held = jobs->held;
+        const auto replace = [&](StateCounts& sum, const DueJobs& due) {
+            sum[JobState::due] = {due.count.value, jobs->due.count.accuracy};
+            sum.oldest_due = due.oldest;
+        };
+        replace(queue, jobs->due);
+        for (auto& [kind, of_kind] : queue.kinds) replace(of_kind, jobs->due_by_kind[kind]);
+    }
+}
+
 void count_as_due(StateCounts& counts, Timestamp since, Count::Accuracy accuracy) {
     Count &due = counts[JobState::due], &waiting = counts[JobState::waiting];
     due = {due.value + 1, std::max(due.accuracy, accuracy)};
@@ -500,7 +517,9 @@ QueueStats stats_of_queue(
         .cancelled = counts[JobState::cancelled],
         .expired = counts[JobState::expired],
         .oldest_due = counts.oldest_due,
-        .paused = live.pause_of(name) != nullptr};
+        .paused = live.pause_of(name) != nullptr,
+        .held = counts.held.count,
+        .oldest_held = counts.held.oldest};
     Count running = counts[JobState::running];
     if (live.available) {
         queue.workers = handlers_of_queue(live, name);
@@ -530,6 +549,7 @@ QueueStats stats_of_queue(
 TableStats table_stats(const JobTables& tables, const StatsOptions& options) {
     const auto in_use = queues_in_use(tables);
     auto counts = count_jobs(tables, tables.view(), in_use, options.exact);
+    count_held_jobs_apart(tables, counts, options.exact);
     add_ended_waits(tables, counts, options.exact);
     TableStats stats{
         .now = tables.target().now,

@@ -43,7 +43,7 @@ bool prevents_claim(const Reason& reason) {
         "leased",           "deferred",         "paused",          "concurrency_limited",
         "rate_limited",     "table_locked",     "database_locked", "row_locked",
         "key_held",         "behind_fifo_head", "read_only",       "claim_rejected",
-        "sleeping"};
+        "sleeping",         "key_paused"};
     return std::ranges::count(obstacles, reason.code) > 0 || reason.code.starts_with("waiting");
 }
 

@@ -451,7 +451,11 @@ private:
             .queue = to.queue,
             .per_partition_key = entry.flag("per_partition_key").value_or(false),
             .concurrency = entry.number("concurrency", 1, max_limit),
-            .rate = entry.parsed("rate", parse_rate)};
+            .rate = entry.parsed("rate", parse_rate),
+            .partition_key = entry.text("partition_key")};
+        entry.require(
+            !limit.partition_key || !limit.per_partition_key,
+            "a limit is for each key or for one: remove per_partition_key or partition_key");
         const auto burst = entry.number("burst", 1, max_limit);
         entry.require(!burst || limit.rate, "burst needs a rate, such as rate = \"100/m\"");
         if (limit.rate) limit.rate->burst = burst;
@@ -459,7 +463,8 @@ private:
         for (const auto& other : config_.limits)
             entry.require(
                 other.table != to.table || other.limit.queue != to.queue ||
-                    other.limit.per_partition_key != limit.per_partition_key,
+                    other.limit.per_partition_key != limit.per_partition_key ||
+                    other.limit.partition_key != limit.partition_key,
                 "this limit is declared twice: put concurrency and rate in one [[limit]]");
         config_.limits.push_back({to.table, std::move(limit)});
     }

@@ -20,6 +20,7 @@ void add_queue(QueueStats& sum, const QueueStats& queue) {
         (sum.due.value == 0 || (queue.due.value > 0 && queue.workers < sum.workers)))
         sum.workers = queue.workers;
     add_count(sum.due, queue.due);
+    add_count(sum.held, queue.held);
     add_count(sum.deferred, queue.deferred);
     add_count(sum.scheduled, queue.scheduled);
     add_count(sum.retrying, queue.retrying);
@@ -38,23 +39,23 @@ void add_queue(QueueStats& sum, const QueueStats& queue) {
 void collect_queue(
     const QueueStats& queue, bool incomplete, Timestamp now, const Labels& labels,
     Families& families) {
-    const auto count = [&](JobState state, const Count& jobs) {
-        const auto of_state = with_label(labels, "state", to_string(state));
+    const auto count = [&](std::string_view state, const Count& jobs) {
+        const auto of_state = with_label(labels, "state", state);
         families.gauge({"rowq_queue_jobs", "Jobs in the table, by state."}, of_state, jobs.value);
         families.gauge(
             {"rowq_queue_jobs_inexact", "1 if rowq_queue_jobs is a lower bound or an estimate."},
             of_state, incomplete || jobs.accuracy != Count::Accuracy::exact);
     };
     for (const JobState state : counted_states) {
-        if (const auto jobs = queue.count(state)) count(state, *jobs);
+        if (const auto jobs = queue.count(state)) count(to_string(state), *jobs);
     }
+    count("held", queue.held);
     if (queue.oldest_due || (queue.due.value == 0 && !incomplete))
         families.gauge(
             {"rowq_queue_oldest_due_seconds", "How long the oldest due job has waited."}, labels,
             std::max(
                 0.0, std::chrono::duration<double>(now - queue.oldest_due.value_or(now)).count()));
-    families.gauge(
-        {"rowq_queue_paused", "1 if an operator paused the queue."}, labels, queue.paused);
+    families.gauge({"rowq_queue_paused", "1 if the queue is paused."}, labels, queue.paused);
     if (queue.workers)
         families.gauge(
             {"rowq_queue_workers", "Concurrent handlers that all live processes provide."}, labels,

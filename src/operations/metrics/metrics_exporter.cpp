@@ -38,7 +38,10 @@ std::optional<TableStats> try_stats(const Admin& admin) try {
 }
 
 std::vector<LimitStatus> try_limits(const Admin& admin) try {
-    return admin.limits();
+    auto limits = admin.limits();
+    std::erase_if(
+        limits, [](const LimitStatus& one) { return one.limit.partition_key.has_value(); });
+    return limits;
 } catch (const std::exception&) {
     return {};
 }

@@ -154,6 +154,7 @@ std::vector<FeaturePrivilege> feature_privileges(const TableSql& t, const Contro
     begin("pauses and cancels");
     need(pauses_table, {"SELECT", "DELETE"});
     need(cancel_requests_table, {"SELECT", "DELETE"});
+    need(rules_table, every);
     begin("death hooks");
     need(death_hooks_table, every);
     begin("limits", limits_table);

@@ -122,7 +122,8 @@ Statement select_jobs(
         column_or_null(t, Role::errors),
         column_or_null(t, Role::locked_by),
         t.has(Role::kind) ? t.as_text(t.column(Role::kind)) : "NULL",
-        column_or_null(t, t.has(Role::failed_at) ? Role::failed_at : Role::processed_at)};
+        column_or_null(t, t.has(Role::failed_at) ? Role::failed_at : Role::processed_at),
+        key_of_job(t) + " AS rowq_key"};
     for (const auto& column : t.catalog.columns) {
         if (all_columns) columns.emplace_back(t.dialect.quote(column.name));
     }

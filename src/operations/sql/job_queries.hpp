@@ -35,7 +35,7 @@ namespace rowq::detail::sql {
     const Sql& condition, std::int64_t limit);
 
 // Selects id, queue, state, attempt, due_at, the first `payload_bytes` of the payload, the last
-// error, errors, locked_by, kind and the time of death, with NULL for what the table lacks.
+// error, errors, locked_by, kind, the time of death and the partition key, with NULL for what the table lacks.
 // `all_columns` appends those of the catalog.
 [[nodiscard]] Statement select_jobs(
     const JobView& view, const JobFilter& filter, std::size_t payload_bytes, bool all_columns);

@@ -268,9 +268,9 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND COALESCE(`id` NOT IN (?3...), true);
+    ?2 AND COALESCE(`id` NOT IN (?3...), true) LIMIT ?4;
 
 -- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
@@ -353,9 +353,9 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`retry_after` IS
-    NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true);
+    NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) LIMIT ?4;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -528,9 +528,10 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) LIMIT
+    ?4;
 
 -- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
@@ -755,9 +756,9 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND COALESCE(`id` NOT IN (?3...), true);
+    ?2 AND COALESCE(`id` NOT IN (?3...), true) LIMIT ?4;
 
 -- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND

@@ -189,9 +189,10 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renew: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
+    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)
+    LIMIT ?5;
 
 -- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
@@ -283,10 +284,10 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renew: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`retry_after` IS
     NULL OR `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND
-    COALESCE(`id` NOT IN (?4...), true);
+    COALESCE(`id` NOT IN (?4...), true) LIMIT ?5;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -397,10 +398,10 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renew: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
-    <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
+    <= ?3) AND COALESCE(`id` NOT IN (?4...), true) LIMIT ?5;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
@@ -477,6 +478,24 @@ SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
     FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND `locked_until` > ?7) FOR
     UPDATE SKIP LOCKED;
 
+-- claim: ?1 now, ?2 ids, ?3 limit, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 first lease -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
+    COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
+    rowq_group, (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT `priority`
+    FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS
+    NULL ORDER BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS
+    rowq_later FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `priority` > `jobs`.`priority`
+    AND `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`,
+    `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND
+    `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`, `id` LIMIT 1) AS rowq_head
+    FROM (SELECT `queue` AS rowq_group FROM `jobs` WHERE false UNION ALL SELECT ?2...) AS
+    rowq_groups LIMIT ?3) AS rowq_heads STRAIGHT_JOIN `jobs` ON `id` = rowq_head WHERE `queue` =
+    rowq_group AND `retry_after` <= ?1 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
+    `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND NOT (`locked_until` IS NOT
+    NULL AND COALESCE(`attempt`, 1) + 0 > ?6 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND
+    2147483647)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND `processed_at`
+    IS NULL AND `locked_until` > ?7) FOR UPDATE SKIP LOCKED;
+
 -- claim: ?1 queue, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 held groups, ?8 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups WHERE rowq_group
@@ -501,6 +520,24 @@ SELECT rowq_group FROM (SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS
     rowq_groups ORDER BY rowq_group DESC LIMIT 1) AS rowq_last WHERE rowq_group < (SELECT `queue`
     FROM `jobs` FORCE INDEX (`claim`) ORDER BY `queue` DESC LIMIT 1);
+
+-- claim: ?1 ids, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 held groups, ?8 limit -> queue
+SELECT rowq_group FROM (SELECT `queue` AS rowq_group FROM `jobs` WHERE false UNION ALL SELECT ?1...)
+    AS rowq_groups WHERE rowq_group <> ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` =
+    (SELECT CASE WHEN `retry_after` <= ?3 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs`
+    AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER
+    BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later
+    FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `priority` > `jobs`.`priority` AND
+    `retry_after` <= ?3 AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`, `id`
+    LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS
+    NULL ORDER BY `queue`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id`
+    NOT IN (?5...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?6
+    AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) AND COALESCE(CAST(`queue` AS char)
+    COLLATE utf8mb4_bin NOT IN (?7...), true)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` =
+    rowq_group AND `processed_at` IS NULL AND `locked_until` > ?4) THEN GET_LOCK(SHA2(CONCAT('rowq
+    group ', LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END
+    LIMIT ?8;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -680,10 +717,10 @@ DO RELEASE_LOCK(?1);
 -- renew
 SET SESSION wait_timeout = 30;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
-    <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
+    <= ?3) AND COALESCE(`id` NOT IN (?4...), true) LIMIT ?5;
 
 -- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
@@ -850,9 +887,10 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renew: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
+    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)
+    LIMIT ?5;
 
 -- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
@@ -937,6 +975,24 @@ SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`payload`), 0), CASE
     WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL AND `locked_until` >
     ?8) FOR UPDATE SKIP LOCKED;
 
+-- claim: ?1 now, ?2 subscription queue, ?3 ids, ?4 limit, ?5 lease cutoff, ?6 excluded ids, ?7 suspects above, ?8 first lease -> id, priority, retry_after, size, lease expired
+SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until`
+    IS NOT NULL THEN 1 END FROM (SELECT rowq_group, (SELECT CASE WHEN `retry_after` <= ?1 THEN `id`
+    WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE
+    `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY `account` DESC,
+    `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX
+    (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `priority` > `jobs`.`priority` AND
+    `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `account`, `priority`, `retry_after`,
+    `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` =
+    rowq_group AND `processed_at` IS NULL ORDER BY `account`, `priority`, `retry_after`, `id` LIMIT
+    1) AS rowq_head FROM (SELECT `account` AS rowq_group FROM `jobs` WHERE false UNION ALL SELECT
+    ?3...) AS rowq_groups LIMIT ?4) AS rowq_heads STRAIGHT_JOIN `jobs` ON `id` = rowq_head WHERE
+    `queue` = ?2 AND `account` = rowq_group AND `retry_after` <= ?1 AND `processed_at` IS NULL AND
+    (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true) AND NOT
+    (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 2147483647)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2 AND `account`
+    = rowq_group AND `processed_at` IS NULL AND `locked_until` > ?8) FOR UPDATE SKIP LOCKED;
+
 -- claim: ?1 queue, ?2 subscription queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 held groups, ?8 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
@@ -964,6 +1020,26 @@ SELECT rowq_group FROM (SELECT rowq_group FROM (SELECT DISTINCT `account` AS row
     ?2 ORDER BY `account` LIMIT 100) AS rowq_groups ORDER BY rowq_group DESC LIMIT 1) AS rowq_last
     WHERE rowq_group < (SELECT `account` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 ORDER
     BY `account` DESC LIMIT 1);
+
+-- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 held groups, ?8 limit -> queue
+SELECT rowq_group FROM (SELECT `account` AS rowq_group FROM `jobs` WHERE false UNION ALL SELECT
+    ?1...) AS rowq_groups JOIN (SELECT COALESCE(?2, `queue`) AS rowq_queue FROM `jobs` LIMIT 1) AS
+    rowq_named WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT CASE WHEN
+    `retry_after` <= ?3 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later
+    FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL
+    ORDER BY `account` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS
+    rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `priority` >
+    `jobs`.`priority` AND `retry_after` <= ?3 AND `processed_at` IS NULL ORDER BY `account`,
+    `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` =
+    ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY `account`, `priority`,
+    `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
+    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND NOT
+    (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?6 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 2147483647)) AND COALESCE(CAST(`account` AS char) COLLATE utf8mb4_bin NOT IN
+    (?7...), true)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2 AND `account` =
+    rowq_group AND `processed_at` IS NULL AND `locked_until` > ?4) THEN GET_LOCK(SHA2(CONCAT('rowq
+    group ', LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?8;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -1027,10 +1103,10 @@ DO RELEASE_LOCK(?1);
 -- renew
 SET SESSION wait_timeout = 30;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
-    <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
+    <= ?3) AND COALESCE(`id` NOT IN (?4...), true) LIMIT ?5;
 
 -- finding unfinished jobs: ?1 subscription queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `account` IS NOT NULL AND
@@ -1396,9 +1472,10 @@ UPDATE `main`.`Two "Words"` SET `lease end` = ?1 WHERE `The "Id"` IN (?2...);
 -- renew: ?1 ids -> id, token
 SELECT `The "Id"`, `lease end` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...);
 
--- polling for due jobs: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> seen
 SELECT DISTINCT FIELD(`select`, ?1...) - 1 FROM `main`.`Two "Words"` WHERE `select` IN (?1...) AND
-    (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT IN (?3...), true);
+    (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT IN (?3...), true) LIMIT
+    ?4;
 
 -- probing the head of the queue: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
 SELECT `The "Id"` FROM `main`.`Two "Words"` FORCE INDEX (`claim`) WHERE `select` = ?1 AND (`lease

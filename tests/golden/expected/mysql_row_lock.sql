@@ -78,9 +78,9 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND COALESCE(`id` NOT IN (?3...), true);
+    ?2 AND COALESCE(`id` NOT IN (?3...), true) LIMIT ?4;
 
 -- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <=
@@ -129,9 +129,9 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`retry_after` IS
-    NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true);
+    NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) LIMIT ?4;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -193,9 +193,10 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) LIMIT
+    ?4;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
@@ -256,6 +257,20 @@ SELECT rowq_group FROM (SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 20) AS
     rowq_groups ORDER BY rowq_group DESC LIMIT 1) AS rowq_last WHERE rowq_group < (SELECT `queue`
     FROM `jobs` FORCE INDEX (`claim`) ORDER BY `queue` DESC LIMIT 1);
+
+-- claim: ?1 ids, ?2 destination, ?3 now, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
+SELECT rowq_group FROM (SELECT `queue` AS rowq_group FROM `jobs` WHERE false UNION ALL SELECT ?1...)
+    AS rowq_groups WHERE rowq_group <> ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` =
+    (SELECT CASE WHEN `retry_after` <= ?3 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs`
+    AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER
+    BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later
+    FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `priority` > `jobs`.`priority` AND
+    `retry_after` <= ?3 AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`, `id`
+    LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS
+    NULL ORDER BY `queue`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND
+    `processed_at` IS NULL AND COALESCE(`id` NOT IN (?4...), true) AND COALESCE(CAST(`queue` AS
+    char) COLLATE utf8mb4_bin NOT IN (?5...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ',
+    LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?6;
 
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
@@ -341,9 +356,9 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND COALESCE(`id` NOT IN (?3...), true);
+    ?2 AND COALESCE(`id` NOT IN (?3...), true) LIMIT ?4;
 
 -- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
@@ -401,9 +416,10 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) LIMIT
+    ?4;
 
 -- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
@@ -510,9 +526,9 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND COALESCE(`id` NOT IN (?3...), true);
+    ?2 AND COALESCE(`id` NOT IN (?3...), true) LIMIT ?4;
 
 -- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
@@ -580,6 +596,23 @@ SELECT rowq_group FROM (SELECT rowq_group FROM (SELECT DISTINCT `account` AS row
     WHERE rowq_group < (SELECT `account` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 ORDER
     BY `account` DESC LIMIT 1);
 
+-- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
+SELECT rowq_group FROM (SELECT `account` AS rowq_group FROM `jobs` WHERE false UNION ALL SELECT
+    ?1...) AS rowq_groups JOIN (SELECT COALESCE(?2, `queue`) AS rowq_queue FROM `jobs` LIMIT 1) AS
+    rowq_named WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT CASE WHEN
+    `retry_after` <= ?3 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later
+    FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL
+    ORDER BY `account` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS
+    rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `priority` >
+    `jobs`.`priority` AND `retry_after` <= ?3 AND `processed_at` IS NULL ORDER BY `account`,
+    `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` =
+    ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY `account`, `priority`,
+    `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
+    COALESCE(`id` NOT IN (?4...), true) AND COALESCE(CAST(`account` AS char) COLLATE utf8mb4_bin NOT
+    IN (?5...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1
+    END LIMIT ?6;
+
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
 
@@ -601,9 +634,10 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) LIMIT
+    ?4;
 
 -- finding unfinished jobs: ?1 subscription queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `account` IS NOT NULL AND

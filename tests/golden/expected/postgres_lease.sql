@@ -653,6 +653,24 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     regclass) AS bigint))) END LIMIT $8) SELECT rowq_group FROM rowq_free WHERE (SELECT
     set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
+-- claim: $1 ids, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids, $6 suspects above, $7 held groups, $8 limit -> queue
+WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT unnest(CAST($1 AS text[])) AS rowq_group),
+    rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE rowq_group <> $2 AND CASE
+    WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= $3 THEN "id"
+    ELSE (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_first."priority"
+    AND "retry_after" <= $3 AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after",
+    "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" =
+    rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
+    AS rowq_first) AND "retry_after" <= $3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) AND NOT ("locked_until" IS NOT NULL
+    AND COALESCE("attempt", 1) + 0 > $6 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    AND COALESCE(CAST("queue" AS text) NOT IN (SELECT unnest(CAST($7 AS text[]))), true)) AND NOT
+    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
+    "locked_until" > $4) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $8) SELECT rowq_group FROM rowq_free
+    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
+    rowq_free) IS NOT NULL;
+
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
@@ -1305,6 +1323,25 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     || ' ' || CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $8)
     SELECT rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups',
     CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
+
+-- claim: $1 ids, $2 now, $3 subscription queue, $4 lease cutoff, $5 excluded ids, $6 suspects above, $7 held groups, $8 limit -> queue
+WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT unnest(CAST($1 AS text[])) AS rowq_group),
+    rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1
+    FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= $2 THEN "id" ELSE (SELECT "id" FROM
+    "jobs" WHERE "queue" = $3 AND "account" = rowq_group AND "priority" > rowq_first."priority" AND
+    "retry_after" <= $2 AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after",
+    "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $3
+    AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority",
+    "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= $2 AND "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) AND NOT
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $6 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) AND COALESCE(CAST("account" AS text) NOT IN (SELECT unnest(CAST($7 AS
+    text[]))), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $3 AND "account" =
+    rowq_group AND "processed_at" IS NULL AND "locked_until" > $4) THEN
+    pg_try_advisory_xact_lock(hashtextextended(CAST($3 AS text) || ' ' || CAST(rowq_group AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $8) SELECT rowq_group FROM rowq_free
+    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
+    rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS

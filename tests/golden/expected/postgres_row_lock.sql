@@ -303,6 +303,20 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free WHERE (SELECT
     set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
+-- claim: $1 ids, $2 destination, $3 now, $4 excluded ids, $5 held groups, $6 limit -> queue
+WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT unnest(CAST($1 AS text[])) AS rowq_group),
+    rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE rowq_group <> $2 AND CASE
+    WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= $3 THEN "id"
+    ELSE (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_first."priority"
+    AND "retry_after" <= $3 AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after",
+    "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" =
+    rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
+    AS rowq_first) AND "retry_after" <= $3 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($4),
+    true) AND COALESCE(CAST("queue" AS text) NOT IN (SELECT unnest(CAST($5 AS text[]))), true)) THEN
+    pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
+
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
 
@@ -714,6 +728,21 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT
     rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
     text), true) FROM rowq_free) IS NOT NULL;
+
+-- claim: $1 ids, $2 now, $3 subscription queue, $4 excluded ids, $5 held groups, $6 limit -> queue
+WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT unnest(CAST($1 AS text[])) AS rowq_group),
+    rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1
+    FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= $2 THEN "id" ELSE (SELECT "id" FROM
+    "jobs" WHERE "queue" = $3 AND "account" = rowq_group AND "priority" > rowq_first."priority" AND
+    "retry_after" <= $2 AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after",
+    "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $3
+    AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority",
+    "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= $2 AND "processed_at" IS NULL
+    AND COALESCE("id" <> ALL($4), true) AND COALESCE(CAST("account" AS text) NOT IN (SELECT
+    unnest(CAST($5 AS text[]))), true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($3 AS
+    text) || ' ' || CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT
+    $6) SELECT rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups',
+    CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;

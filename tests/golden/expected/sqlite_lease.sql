@@ -376,6 +376,20 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     COLLATE BINARY NOT IN (SELECT value FROM json_each(?7)), true)) AND NOT EXISTS (SELECT 1 FROM
     "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?8;
 
+-- claim: ?1 ids, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 held groups, ?8 limit -> queue
+SELECT rowq_group FROM (SELECT value AS rowq_group FROM json_each(?1)) WHERE rowq_group <> ?2 AND
+    EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?3 THEN "id" ELSE
+    (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_first."priority" AND
+    "retry_after" <= ?3 AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id"
+    LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = rowq_group
+    AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AS
+    rowq_first) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
+    true)) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > ?6 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) AND COALESCE(CAST("queue" AS text)
+    COLLATE BINARY NOT IN (SELECT value FROM json_each(?7)), true)) AND NOT EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?8;
+
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
@@ -735,6 +749,21 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     BETWEEN 3 AND 2147483647)) AND COALESCE(CAST("account" AS text) COLLATE BINARY NOT IN (SELECT
     value FROM json_each(?7)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND
     "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?8;
+
+-- claim: ?1 ids, ?2 now, ?3 subscription queue, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 held groups, ?8 limit -> queue
+SELECT rowq_group FROM (SELECT value AS rowq_group FROM json_each(?1)) WHERE EXISTS (SELECT 1 FROM
+    "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?2 THEN "id" ELSE (SELECT "id" FROM
+    "jobs" WHERE "queue" = ?3 AND "account" = rowq_group AND "priority" > rowq_first."priority" AND
+    "retry_after" <= ?2 AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after",
+    "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = ?3
+    AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority",
+    "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= ?2 AND "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?5)), true)) AND NOT ("locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 > ?6 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) AND
+    COALESCE(CAST("account" AS text) COLLATE BINARY NOT IN (SELECT value FROM json_each(?7)), true))
+    AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?3 AND "account" = rowq_group AND
+    "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?8;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;

@@ -289,6 +289,17 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     NOT IN (SELECT value FROM json_each(?4)), true)) AND COALESCE(CAST("queue" AS text) COLLATE
     BINARY NOT IN (SELECT value FROM json_each(?5)), true)) LIMIT ?6;
 
+-- claim: ?1 ids, ?2 destination, ?3 now, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
+SELECT rowq_group FROM (SELECT value AS rowq_group FROM json_each(?1)) WHERE rowq_group <> ?2 AND
+    EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?3 THEN "id" ELSE
+    (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_first."priority" AND
+    "retry_after" <= ?3 AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id"
+    LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = rowq_group
+    AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AS
+    rowq_first) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?4)), true)) AND COALESCE(CAST("queue" AS text) COLLATE
+    BINARY NOT IN (SELECT value FROM json_each(?5)), true)) LIMIT ?6;
+
 -- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, due time, headers, queue, job priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "priority" + 0, "payload"
     FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" =
@@ -657,6 +668,18 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
     value FROM json_each(?4)), true)) AND COALESCE(CAST("account" AS text) COLLATE BINARY NOT IN
     (SELECT value FROM json_each(?5)), true)) LIMIT ?6;
+
+-- claim: ?1 ids, ?2 now, ?3 subscription queue, ?4 excluded ids, ?5 held groups, ?6 limit -> queue
+SELECT rowq_group FROM (SELECT value AS rowq_group FROM json_each(?1)) WHERE EXISTS (SELECT 1 FROM
+    "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?2 THEN "id" ELSE (SELECT "id" FROM
+    "jobs" WHERE "queue" = ?3 AND "account" = rowq_group AND "priority" > rowq_first."priority" AND
+    "retry_after" <= ?2 AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after",
+    "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = ?3
+    AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority",
+    "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= ?2 AND "processed_at" IS NULL
+    AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND
+    COALESCE(CAST("account" AS text) COLLATE BINARY NOT IN (SELECT value FROM json_each(?5)), true))
+    LIMIT ?6;
 
 -- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, due time, partition key, job priority, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "priority" + 0, "payload" FROM

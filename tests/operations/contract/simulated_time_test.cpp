@@ -137,6 +137,20 @@ TEST_F(SimulatedTime, a_pause_takes_effect_within_2_s) {
     EXPECT_EQ(calls("q"), 0U);
 }
 
+TEST_F(SimulatedTime, a_pause_of_a_key_takes_effect_within_2_s) {
+    broker.subscribe(jobs, "q", succeed);
+    broker.wait_until_quiet();
+    Admin(add_broker(), jobs).pause("q", {.partition_key = "a", .duration = 1h});
+    let_2_s_pass();
+    for (const char* key : {"a", "b"}) to("q").push(key, {.partition_key = key});
+    broker.wait_until_quiet();
+    EXPECT_EQ(calls("q"), 1U);
+    broker.advance(59min, soon);
+    EXPECT_EQ(calls("q"), 1U);
+    broker.advance(2min, soon);
+    EXPECT_EQ(calls("q"), 2U);
+}
+
 TEST_F(SimulatedTime, a_cancel_takes_effect_within_2_s) {
     const auto stop = start_long_job(1h);
     EXPECT_EQ(Admin(add_broker(), jobs).cancel(1, 0ms), CancelResult::requested);

@@ -136,6 +136,29 @@ def fill_settings():
     cli("schedule", "pause", "paused")
 
 
+def fill_rules():
+    cli("pause", "--partition-key", "zoë")
+    cli("pause", "--queue", "ended", "--for", "1d")
+    cli(
+        "limit",
+        "--queue",
+        "tenants",
+        "--partition-key",
+        "gold",
+        "--concurrency",
+        9,
+        "--rate",
+        "7/1m",
+    )
+    push(
+        "refused",
+        '[ "$ERA" = new ] || echo snooze 1h pause=key >$ROWQ_OUTCOME',
+        "--partition-key",
+        "r",
+    )
+    attempt("refused", 8)
+
+
 def fill_python():
     amount, at = Decimal("12.50"), datetime(2019, 5, 4, 3, 2, 1, tzinfo=UTC)
     later = {"delay": tasks.DAY}
@@ -178,6 +201,8 @@ fill_states()
 fill_workflows()
 fill_dead_letter_table()
 fill_settings()
+if FORMAT >= 2:
+    fill_rules()
 fill_python()
 sql("CREATE TABLE names (name varchar(64) PRIMARY KEY, id bigint NOT NULL)")
 for name, id in ids.items():

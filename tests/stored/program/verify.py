@@ -107,7 +107,13 @@ def check_states():
 def check_settings():
     expect({row["queue"] for row in cli("stats") if row.get("paused")}, {"paused"})
     expect(
-        pick(cli("limit"), "queue", "per_partition_key", "concurrency", "burst"),
+        pick(
+            [row for row in cli("limit") if "partition_key" not in row],
+            "queue",
+            "per_partition_key",
+            "concurrency",
+            "burst",
+        ),
         {("shell", False, 40, 600), ("tenants", True, 2, None), ("python", False, 50, None)},
     )
     expect(cli("history", "settings", "--queue", "secret")[-1]["payload_bytes"], 0)
@@ -116,6 +122,14 @@ def check_settings():
     yearly = schedules["yearly"]
     expect([yearly["cron"], yearly["time_zone"]], ["0 9 1 3 *", "Europe/Berlin"])
     expect([yearly["paused"], schedules["paused"]["paused"]], [False, True])
+
+
+def check_rules():
+    held = [row for row in cli("stats", "--keys", "--limit", 100) if row.get("hold")]
+    expect(pick(held, "partition_key", "hold"), {("zoë", "paused")})
+    own = cli("limit", "--partition-key", "gold")
+    expect(pick(own, "queue", "concurrency", "rate"), {("tenants", 9, "7/m")})
+    expect(states()[ids["refused"]], "due")
 
 
 def check_history():
@@ -206,6 +220,8 @@ Path("ran").touch()
 cli("migrate")
 check_states()
 check_settings()
+if FORMAT >= 2:
+    check_rules()
 check_history()
 check_unique_keys()
 outlast_retention()

@@ -55,6 +55,7 @@ type Outcome struct {
 	Name    string // "retry_after", "snooze", "dead_letter" or "drop"
 	Delay   time.Duration
 	Message string
+	Pause   string // of a snooze: "key" or "queue" makes the other jobs of its partition key or queue wait too
 }
 
 func (o *Outcome) Error() string { return o.Message }
@@ -418,7 +419,11 @@ func outcomeOf(err error) Members {
 	var failed *StepFailed
 	switch {
 	case errors.As(err, &chosen):
-		return Members{"outcome": chosen.Name, "delay": chosen.Delay.Milliseconds()}
+		members := Members{"outcome": chosen.Name, "delay": chosen.Delay.Milliseconds()}
+		if chosen.Pause != "" {
+			members["pause"] = chosen.Pause
+		}
+		return members
 	case errors.As(err, &failed) && failed.Details != "":
 		return Members{"outcome": "dead_letter", "code": failed.Code, "details": failed.Details}
 	case failed != nil:

@@ -5,7 +5,10 @@
 
 namespace rowq::detail::admission {
 
+using Reason = claim::ExcludedKeys::Reason;
+
 Admitted Admission::claim(const Request& request) {
+    end_exclusions();
     const auto paused = paused_groups();
     if (is_gated()) return gate_->claim(request, paused);
     return admit(sender_.claim({request.limit, request.stop, request.filter}, paused), paused);
@@ -28,12 +31,9 @@ std::optional<Admitted> Admission::settle_and_claim(
 Admitted Admission::admit(claim::ClaimResult claimed, const Names& paused) const {
     Admitted result{std::move(claimed)};
     if (paused.empty()) return result;
-    const bool groups_are_keys = sender_.queue().table.ordered_by_key();
     bool admitted = true;
     for (auto& job : std::exchange(result.rows, {})) {
-        const auto& key = job->content.partition_key;
-        const bool is_paused =
-            groups_are_keys ? key && paused.contains(*key) : paused.contains(job->content.queue);
+        const bool is_paused = paused.contains(job->content.queue);
         const bool follows_rejected = job->place > 0 && !admitted;
         admitted = !is_paused && !follows_rejected;
         result.evaded_filter |= is_paused;
@@ -65,6 +65,29 @@ bool Admission::set_pauses(bool paused, const Names& groups) {
     paused_ = paused;
     paused_groups_ = groups;
     return true;
+}
+
+void Admission::set_key_pause(const std::string& key, Time until) {
+    sender_.strategy().excluded_keys().set(Reason::pause, key, until);
+}
+
+bool Admission::is_key_paused(const std::string& key) const {
+    const auto& excluded = sender_.strategy().excluded_keys();
+    return excluded.size() > 0 &&
+           excluded.contains(Reason::pause, key, sender_.queue().timeline.now());
+}
+
+void Admission::look_at_key(const std::optional<std::string>& key) {
+    auto& watch = sender_.strategy().key_watch();
+    key ? watch.look_at(*key) : watch.look_at_all();
+}
+
+void Admission::end_exclusions() {
+    auto& excluded = sender_.strategy().excluded_keys();
+    if (excluded.size() == 0) return;
+    const auto ended = excluded.take_ended(sender_.queue().timeline.now());
+    for (const auto& key : ended) look_at_key(key);
+    if (!ended.empty()) wake();
 }
 
 void Admission::set_suspended(bool suspended) {

@@ -45,12 +45,27 @@ public:
 
     // `groups` are the paused FIFO groups of a subscription to all of them. Returns whether anything has changed.
     bool set_pauses(bool paused, const Names& groups);
+    // The claims leave out the key until then. `Time{}` ends its pause.
+    void set_key_collation(sql::Collation of_keys) {
+        sender_.strategy().excluded_keys().set_collation(of_keys);
+    }
+    void set_key_pause(const std::string& key, Time until);
+    [[nodiscard]] bool is_key_paused(const std::string& key) const;
+    [[nodiscard]] bool selects_keys() const { return sender_.selects_keys(); }
+    // When a claim must follow, because a key that was left out may have jobs.
+    [[nodiscard]] Time next_key_to_return() const {
+        return paused() ? runtime::never : sender_.strategy().excluded_keys().next_end();
+    }
+    // Call when rowq has changed or removed a job of the key. Empty: of any key.
+    void look_at_key(const std::optional<std::string>& key);
+
     void set_suspended(bool suspended); // the program's own pause
     [[nodiscard]] bool paused() const;
 
 private:
     [[nodiscard]] bool is_gated() const { return gate_ && gate_->is_active(); }
     [[nodiscard]] Names paused_groups() const;
+    void end_exclusions();
     [[nodiscard]] Admitted admit(claim::ClaimResult claimed, const Names& paused) const;
 
     ClaimSender sender_;

@@ -11,20 +11,50 @@ namespace rowq::detail::admission {
 
 using claim::ClaimRequest, claim::ClaimResult;
 
+namespace {
+
+// Other names would make the statement fail.
+std::vector<Id> listable(std::vector<std::string> names) {
+    std::vector<Id> ids;
+    for (auto& name : names) {
+        if (is_text_id(name)) ids.emplace_back(std::move(name));
+    }
+    return ids;
+}
+
+} // namespace
+
 ClaimResult ClaimSender::claim(ClaimRequest request, const Names& excluded, const Choose& choose) {
     queue_.topology->before_claim();
     queue_.schema->poll_missing_indexes(queue_);
-    exclude(excluded, request.filter);
-    auto claimed = claim::retry_on_schema_change(queue_, [&] {
-        if (queue_.plan.custom.claim) return custom_claim_.claim(request);
-        return choose ? choose(request) : strategy_.claim(request);
-    });
+    auto claimed =
+        claim::retry_on_schema_change(queue_, [&] { return send(request, excluded, choose); });
     load_jobs(claimed);
     return claimed;
 }
 
+ClaimResult ClaimSender::send(ClaimRequest request, const Names& excluded, const Choose& choose) {
+    const bool is_watched = strategy_.key_watch().catch_up() && queue_.table.ordered_by_key();
+    if (choose) return choose(request);
+    if (is_watched) {
+        exclude(excluded, request.filter);
+        return watched_groups_.claim(std::move(request));
+    }
+    auto keys = strategy_.excluded_keys().names();
+    if (queue_.table.all_fifo_groups() && !queue_.table.ordered_by_key())
+        exclude(excluded, request.filter);
+    else
+        keys.insert(keys.end(), excluded.begin(), excluded.end());
+    exclude_keys(request.filter, std::move(keys));
+    return queue_.plan.custom.claim ? custom_claim_.claim(request) : strategy_.claim(request);
+}
+
 bool ClaimSender::can_share_round_trip() const {
-    return !queue_.plan.custom.claim && queue_.topology->is_current();
+    return !queue_.plan.custom.claim && queue_.topology->is_current() && !selects_keys();
+}
+
+bool ClaimSender::selects_keys() const {
+    return strategy_.excluded_keys().size() > 0 || strategy_.key_watch().is_on();
 }
 
 std::optional<ClaimResult> ClaimSender::settle_and_claim(
@@ -42,14 +72,16 @@ std::optional<ClaimResult> ClaimSender::settle_and_claim(
     return claimed;
 }
 
-void ClaimSender::exclude(const Names& excluded, claim::Filter& filter) const {
-    std::vector<Id> names;
-    for (const auto& name : excluded) {
-        if (is_text_id(name)) names.emplace_back(name); // others would make the statement fail
-    }
-    if (queue_.table.all_fifo_groups())
+// For a subscription to all FIFO groups.
+void ClaimSender::exclude(const Names& groups, claim::Filter& filter) {
+    filter.excluded_fifo_groups = listable({groups.begin(), groups.end()});
+}
+
+void ClaimSender::exclude_keys(claim::Filter& filter, std::vector<std::string> keys) const {
+    auto names = listable(std::move(keys));
+    if (queue_.table.ordered_by_key())
         filter.excluded_fifo_groups = std::move(names);
-    else if (!names.empty())
+    else if (!names.empty() && queue_.table.keyed())
         filter.excluded_keys = queue_.dialect.list_of(names);
 }
 

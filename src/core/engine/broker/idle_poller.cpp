@@ -337,6 +337,7 @@ db::Call IdlePoller::select_due(const Requests& requests) {
     const auto& queue = requests.front().consumer->queue();
     auto inputs = queue.inputs();
     inputs.ids = queue.dialect.list_of(names);
+    inputs.limit = std::ssize(names);
     return query::bind(*requests.front().question, inputs);
 }
 

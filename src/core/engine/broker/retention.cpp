@@ -140,6 +140,8 @@ Retention::Pruner::Progress Retention::Pruner::step() {
         if (error.cause() == ErrorCause::lock_not_available) cursor_ = std::move(page_start);
         throw;
     }
+    if (deleted > 0 && state_ == JobState::dead && queue_.table.dead_head_blocks())
+        consumer_.supervisor().announce_change(std::nullopt);
     if (deleted > 0)
         reporter().report(
             {.type = BrokerEvent::Type::pruned, .count = deleted, .text = rowq::to_string(state_)});

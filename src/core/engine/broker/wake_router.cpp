@@ -29,6 +29,18 @@ void wake_process(std::string_view table, std::string_view queue) {
 
 namespace broker {
 
+void wake_keys_in_process(std::string_view table, const consume::ChangedKeys& keys) {
+    auto& active = db::process_local<ActiveRouters>();
+    const std::lock_guard lock(active.mutex);
+    for (const auto* router : active.routers) router->wake_keys(table, keys);
+}
+
+void WakeRouter::wake_keys(std::string_view table, const consume::ChangedKeys& keys) const {
+    for (const auto& consumer : consumers_) {
+        if (consumer->config().table.name() == table) consumer->wakeups().wake_keys(keys);
+    }
+}
+
 WakeRouter::WakeRouter(
     const runtime::Runtime& runtime, db::Database& database, Observer& observer,
     const Consumers& consumers, notify::Notifier& notifier)

@@ -28,6 +28,7 @@ public:
 
     // An empty `queue` means all queues of the table. Thread safe.
     void wake(std::string_view table, std::string_view queue) const;
+    void wake_keys(std::string_view table, const consume::ChangedKeys& keys) const;
     [[nodiscard]] IdlePoller& poller() noexcept { return poller_; }
     [[nodiscard]] NotifiedQueues& notified() noexcept { return notified_; }
 
@@ -46,5 +47,8 @@ private:
     IdlePoller poller_;
     std::unique_ptr<notify::Listener> listener_;
 };
+
+// Calls Wakeups::wake_keys() for the table's subscriptions in all brokers of this process.
+void wake_keys_in_process(std::string_view table, const consume::ChangedKeys& keys);
 
 } // namespace rowq::detail::broker

@@ -85,7 +85,7 @@ private:
     }
     [[nodiscard]] Inputs claim_inputs(const Scan& scan, std::int64_t limit);
     [[nodiscard]] const sql::AdvisoryPlan& plan_of(const Scan& scan) const {
-        return queue_.claim_plan<sql::AdvisoryPlan>(scan.filter().key);
+        return queue_.claim_plan<sql::AdvisoryPlan>(scan.filter());
     }
     void append_calls(const Scan& scan, std::int64_t limit, ClaimCalls& calls);
     [[nodiscard]] bool claims_in_two_steps() const { return suspects_row_ || !skipped_.empty(); }

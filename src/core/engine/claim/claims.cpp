@@ -26,7 +26,8 @@ ClaimCursor::Use cursor_use(const sql::ClaimPlan& plan) {
 Claims::Claims(const ClaimContext& context)
     : queue_(context.queue),
       callbacks_(context.callbacks),
-      cursor_(queue_, cursor_use(queue_.plan.claim), context.runtime, callbacks_.due) {
+      cursor_(queue_, cursor_use(queue_.plan.claim), context.runtime, callbacks_.due),
+      key_watch_(queue_, excluded_keys_, context.runtime, callbacks_.due) {
     const auto find_groups = [&](const auto& plan) {
         if constexpr (requires { plan.fifo_groups; }) {
             if (plan.fifo_groups) fifo_group_cursor_.emplace(queue_, *plan.fifo_groups);

@@ -5,6 +5,7 @@
 #include "core/engine/claim/claim_cursor.hpp"
 #include "core/engine/claim/disconnect_monitor.hpp"
 #include "core/engine/claim/fifo/round_robin_cursor.hpp"
+#include "core/engine/claim/keys/key_watch.hpp"
 #include "core/engine/claim/queue.hpp"
 #include "core/engine/claim/settle/effects.hpp"
 #include "core/engine/claim/settle/records.hpp"
@@ -184,7 +185,10 @@ public:
     virtual void release(ClaimedJob& held, bool unstarted) = 0;
 
     // Call when a job may have been added or returned to the queue.
-    void wake() { cursor_.request_rescan(); }
+    void wake() {
+        cursor_.request_rescan();
+        key_watch_.wake();
+    }
     // Whether reading the queue from its head is expensive; see ClaimCursor.
     [[nodiscard]] bool has_bloated_head() noexcept { return cursor_.is_bloated(); }
 
@@ -196,6 +200,9 @@ public:
     virtual void abandon() noexcept {}
 
     [[nodiscard]] const SkippedRows& skipped_rows() const noexcept { return skipped_; }
+    // The caller applies these two, through the filter of its requests.
+    [[nodiscard]] ExcludedKeys& excluded_keys() noexcept { return excluded_keys_; }
+    [[nodiscard]] KeyWatch& key_watch() noexcept { return key_watch_; }
 
 protected:
     using Scan = SharedClaimCursor::Scan;
@@ -205,6 +212,10 @@ protected:
     SharedClaimCursor cursor_;
     SkippedRows skipped_{queue_, callbacks_.error};     // for claims that write
     std::optional<RoundRobinCursor> fifo_group_cursor_; // for subscriptions to all FIFO groups
+
+private:
+    ExcludedKeys excluded_keys_;
+    KeyWatch key_watch_;
 };
 
 // Whether each job keeps a connection until it is settled. The strategy is then a SessionClaims, and otherwise

@@ -10,6 +10,7 @@
 #include "core/storage/sql/claims/key_plans.hpp"
 #include "core/storage/sql/claims/poll_queries.hpp"
 #include "core/storage/sql/postgres/citus.hpp"
+#include "core/storage/sql/schema/column_types.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -71,6 +72,18 @@ std::string combined_filter(const sql::Dialect& dialect, const Request& request)
     const auto second = sql::custom_condition(dialect, request.options.custom.where);
     return first.empty() || second.empty() ? first + second
                                            : "(" + first + ") AND (" + second + ")";
+}
+
+// A KeyWatch must find each new job by its id, and see each job until it has ended. A filter or a running status
+// lets rows come and go without an event, and several writers generate ids in no common order.
+bool can_watch_keys(db::Database& database, const sql::TableSql& t) {
+    const auto* id = t.find(Role::id);
+    if (id == nullptr || !sql::is_integer(*id) || !sql::is_sequence(*id) ||
+        !t.table.condition().empty() || t.table.writes_running() || t.table.has_custom_claim() ||
+        t.table.only_job() || t.table.is_distributed() || database.cluster().several_writers())
+        return false;
+    const auto reuse = sql::select_if_ids_are_reused(t.dialect, t.table, t.catalog);
+    return reuse.empty() || query::fetch(database, sql::Statement(reuse), {}).rows() == 0;
 }
 
 } // namespace
@@ -143,6 +156,9 @@ Opened open_queue(
     if (const auto select = dialect.select_channel(queue.table.name()))
         queue.channel = as_text(query::fetch(database, *select, {}).at(0, 0)).value_or("");
     queue.key_plans = std::move(key_plans);
+    if ((queue.key_plans || queue.table.ordered_by_key()) &&
+        can_watch_keys(database, {dialect, queue.table, catalog}))
+        queue.key_survey = sql::key_survey_plan(dialect, queue.table, catalog);
     queue.key_weights = request.options.weights;
     queue.schema =
         std::make_shared<SchemaTracker>(queue, catalog, dead_letter_destination(request));

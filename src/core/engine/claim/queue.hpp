@@ -7,6 +7,7 @@
 #include "core/storage/db/conflict_retry.hpp"
 #include "core/storage/db/database.hpp"
 #include "core/storage/query/bind.hpp"
+#include "core/storage/sql/claims/key_survey.hpp"
 #include "core/storage/sql/dialect.hpp"
 
 #include <rowq/clock.hpp>
@@ -51,8 +52,9 @@ struct Filter {
     KeyFilter key = {}; // needs Queue::key_plans
     std::shared_ptr<const query::ExcludedIds> excluded_jobs = {};
     int suspects_above = no_attempt;           // leaves out the suspects on a higher attempt
-    std::string excluded_keys = {};            // needs TableSpec::excludes_keys()
+    std::string excluded_keys = {};            // needs TableSpec::keyed()
     std::vector<Id> excluded_fifo_groups = {}; // needs TableSpec::all_fifo_groups()
+    std::vector<Id> fifo_groups = {};          // likewise; unless empty, the only ones to look at
     std::string chosen_ids = {}; // the only candidates, if TableSpec::has_custom_claim()
     // The earliest end of the subscription's own leases. A claim takes over only leases that ended
     // earlier, so that it never claims a job that the subscription still holds.
@@ -93,15 +95,21 @@ struct Queue {
     std::shared_ptr<TopologyGuard> topology = {}; // set by open_queue()
     std::string channel = {}; // for notifications; see Dialect::select_channel()
     bool handler_takes_tx = false;
-    std::optional<sql::KeyPlans> key_plans = {}; // see sql::key_plans()
-    std::map<std::string, int> key_weights = {}; // see Subscription::fair()
+    std::optional<sql::KeyPlans> key_plans = {};       // see sql::key_plans()
+    std::optional<sql::KeySurveyPlan> key_survey = {}; // set if a KeyWatch can follow the table
+    std::map<std::string, int> key_weights = {};       // see Subscription::fair()
 
-    // The plan for claims of `key`. Plan is the alternative that `plan.claim` holds.
+    // The plans for the claims of one key, and with a filter. Plan is the alternative that `plan.claim` holds.
     template <class Plan>
-    [[nodiscard]] const Plan& claim_plan(const KeyFilter& key) const {
-        if (!key) return std::get<Plan>(plan.claim);
+    [[nodiscard]] const Plan& key_plan(const Value& key) const {
         const auto& plans = key_plans.value();
-        return std::get<Plan>(std::holds_alternative<Null>(*key) ? plans.null_key : plans.one_key);
+        return std::get<Plan>(std::holds_alternative<Null>(key) ? plans.null_key : plans.one_key);
+    }
+    template <class Plan>
+    [[nodiscard]] const Plan& claim_plan(const Filter& filter) const {
+        if (filter.key) return key_plan<Plan>(*filter.key);
+        const bool is_usual = filter.excluded_keys.empty() || !key_plans;
+        return std::get<Plan>(is_usual ? plan.claim : key_plans->other_keys);
     }
 
     // How long a transaction that has locked a job's row may wait for this process. Claims skip a locked row even
@@ -109,6 +117,11 @@ struct Queue {
     [[nodiscard]] std::chrono::seconds idle_timeout() const {
         using std::chrono::seconds;
         return std::clamp(std::chrono::ceil<seconds>(lease), seconds(5), db::default_idle_timeout);
+    }
+
+    // Runs statements that only read, as a claim would.
+    [[nodiscard]] db::Results read(std::span<const db::Call> calls) const {
+        return gate->run([&] { return database.read(calls, claim_limits); });
     }
 
     // Like the methods of Database, but they retry after a conflict.

@@ -68,7 +68,7 @@ protected:
         auto inputs = queue_.inputs(scan.filter());
         inputs.limit = static_cast<std::int64_t>(n);
         inputs.cursor = scan.after() ? &*scan.after() : nullptr;
-        append_claim(calls, queue_.claim_plan<Plan>(scan.filter().key).claim, inputs);
+        append_claim(calls, queue_.claim_plan<Plan>(scan.filter()).claim, inputs);
         return calls;
     }
 

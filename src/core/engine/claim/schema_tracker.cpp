@@ -77,6 +77,9 @@ void SchemaTracker::regenerate(const Queue& queue) const {
     sql::replace_texts(queue.plan, queue.dialect.plan(queue.table, catalog_, dead_letter_));
     const auto by_key = sql::key_plans(queue.dialect, queue.table, catalog_, dead_letter_);
     if (by_key) sql::replace_texts(queue.key_plans.value(), *by_key);
+    if (!queue.key_survey) return;
+    if (const auto survey = sql::key_survey_plan(queue.dialect, queue.table, catalog_))
+        sql::replace_texts(sql::list_statements(*queue.key_survey), sql::list_statements(*survey));
 }
 
 void SchemaTracker::schedule_index_poll(const Queue& queue) {

@@ -29,7 +29,8 @@ std::vector<StoredJob> read_stored_jobs(const sql::TableSql& t, const db::Result
              .error = text(5),
              .ordered_key = text(6),
              .kind = text(8),
-             .headers = text(7)});
+             .headers = text(7),
+             .partition_key = as_text(row[9])});
     }
     return jobs;
 }

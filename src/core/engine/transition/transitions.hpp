@@ -25,6 +25,7 @@ struct StoredJob {
     std::string ordered_key = {}; // the partition key, if the table is ordered by it
     std::string kind = {};
     std::string headers = {}; // most statements read them only if they have a marker
+    std::optional<std::string> partition_key = {};
 };
 
 // Decodes a result of sql::select_stored_jobs().

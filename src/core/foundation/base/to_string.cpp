@@ -37,6 +37,24 @@ std::string_view to_string(Outcome::Type kind) noexcept {
         std::array{"ack"sv, "drop"sv, "retry"sv, "retry_after"sv, "dead_letter"sv, "snooze"sv});
 }
 
+std::string_view to_string(PauseScope scope) noexcept {
+    return enum_name(scope, std::array{"none"sv, "key"sv, "queue"sv});
+}
+
+std::optional<PauseScope> parse_pause_scope(std::string_view name) noexcept {
+    for (const auto scope : {PauseScope::none, PauseScope::key, PauseScope::queue}) {
+        if (to_string(scope) == name) return scope;
+    }
+    return std::nullopt;
+}
+
+std::string_view to_string(KeyHold hold) noexcept {
+    return enum_name(
+        hold, std::array{
+                  "paused"sv, "paused_by_handler"sv, "head_dead"sv, "head_delayed"sv,
+                  "concurrency_limited"sv, "rate_limited"sv});
+}
+
 std::string_view to_string(Health::State state) noexcept {
     return enum_name(state, std::array{"starting"sv, "running"sv, "stopping"sv, "stopped"sv});
 }
@@ -127,8 +145,12 @@ std::string to_string(const Outcome& outcome) {
     const auto type = outcome.type();
     if (type != Outcome::Type::retry_after && type != Outcome::Type::snooze)
         return std::string(to_string(type));
+    const auto pause = outcome.pauses() == PauseScope::none
+                           ? std::string()
+                           : fmt::format(", pause={}", to_string(outcome.pauses()));
     return fmt::format(
-        "{}({}s)", to_string(type), std::chrono::duration<double>(outcome.delay()).count());
+        "{}({}s{})", to_string(type), std::chrono::duration<double>(outcome.delay()).count(),
+        pause);
 }
 
 std::int64_t Rate::effective_burst() const noexcept {

@@ -284,9 +284,14 @@ public:
 
     // True if the table has a partition key.
     [[nodiscard]] bool keyed() const noexcept { return has(Role::partition_key); }
-    // Whether claims can leave out the keys that a limit holds back. Other claims name their keys.
+    // Whether claims can leave out some keys, such as paused ones. Otherwise that takes another plan.
     [[nodiscard]] bool excludes_keys() const noexcept {
-        return keyed() && (fifo_ || has_custom_claim_);
+        return keyed() && (fifo_ || has_custom_claim_ || has_excluded_keys_);
+    }
+    [[nodiscard]] TableSpec with_excluded_keys() const {
+        TableSpec table = *this;
+        table.has_excluded_keys_ = true;
+        return table;
     }
     // Whether the partition keys take turns; see Subscription::fair().
     [[nodiscard]] bool fair() const noexcept { return fair_; }
@@ -419,6 +424,7 @@ private:
     std::optional<Id> only_job_;
     bool all_fifo_groups_ = false;
     bool has_custom_claim_ = false;
+    bool has_excluded_keys_ = false;
     bool ordered_by_key_ = false;
     bool fair_ = false;
     bool guards_leases_ = false;

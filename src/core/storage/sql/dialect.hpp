@@ -106,7 +106,8 @@ struct Capabilities {
     // document such as 7 as a number.
     bool dynamic_types = false;
     bool checks_parameter_range = false; // comparing a column with too large a number is an error
-    bool folds_text = false;             // default collations ignore case and trailing spaces
+    bool caches_ids = false; // each session may draw several ids of a sequence in advance
+    bool folds_text = false; // default collations ignore case and trailing spaces
     bool compares_enums_as_text = false; // although it sorts them by their position
     bool reuses_row_ids = false;         // unless sqlite_master shows AUTOINCREMENT for the table
     Timestamp last_timestamp = Timestamp::max(); // the end of the column type `timestamp`
@@ -258,9 +259,9 @@ public:
         return "DROP SCHEMA " + quote(name);
     }
 
-    // Selects whether the queue column's collation ignores case, and whether it ignores trailing
+    // Selects whether a column's collation ignores case, and whether it ignores trailing
     // spaces. Empty if that is not checked.
-    [[nodiscard]] virtual std::optional<Statement> queue_collation(const TableSpec&) const {
+    [[nodiscard]] virtual std::optional<Statement> select_collation(const TableSpec&, Role) const {
         return {};
     }
 

@@ -24,6 +24,7 @@ inline constexpr std::string_view waits_table = "rowq_waits";
 inline constexpr std::string_view wakeups_table = "rowq_wakeups";
 inline constexpr std::string_view sweeps_table = "rowq_sweeps";
 inline constexpr std::string_view death_hooks_table = "rowq_death_hooks";
+inline constexpr std::string_view rules_table = "rowq_rules";
 // Only databases of format 0 have this table; see workflow/former_dead_letters.hpp.
 inline constexpr std::string_view former_dead_letters_table = "rowq_dead_letters";
 
@@ -33,10 +34,12 @@ inline constexpr std::array control_tables{
     workers_table,        maintenance_leases_table, counters_table, limits_table,
     limit_usage_table,    schedules_table,          history_table,  history_settings_table,
     unique_windows_table, promises_table,           waits_table,    wakeups_table,
-    sweeps_table,         death_hooks_table};
+    sweeps_table,         death_hooks_table,        rules_table};
 
 // The maximum length of a queue's name in the control tables.
 inline constexpr std::size_t max_shared_queue_bytes = 255;
+// And of a partition key: 255 characters, as the standard table has on MySQL.
+inline constexpr std::size_t max_shared_key_bytes = 1'020;
 
 // Generates the statements for one job table and the control tables of its schema.
 class ControlSql : public SchemaSql {

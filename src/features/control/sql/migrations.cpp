@@ -198,6 +198,21 @@ std::vector<TableDefinition> death_hook_tables(const ControlTypes& t) {
          "table_name, queue, kind"}};
 }
 
+// Version 2. control/rules.hpp explains the columns.
+TableDefinition rule_table(const ControlTypes& t) {
+    return {
+        rules_table,
+        {t.table_name,
+         "partition_key " + t.control.pick("text", "varbinary(1020)", "text") + " NOT NULL",
+         "subject " + t.control.pick("text", "varchar(16)", "text") + " NOT NULL",
+         "queue " + t.control.pick("text", "varbinary(255)", "text") + " NOT NULL",
+         "changed_ms bigint NOT NULL", "since_ms bigint NOT NULL", "until_ms bigint NOT NULL",
+         "concurrency bigint", "rate_jobs bigint", "rate_period_ms bigint", "burst bigint"},
+        "table_name, partition_key, subject, queue",
+        {{"changed_ms", "(table_name, changed_ms)", ""},
+         {"until_ms", "(table_name, until_ms)", ""}}};
+}
+
 std::string record_version(const ControlSql& control, int version, int compatible_since) {
     return fmt::format(
         "INSERT INTO {} (schema_version, compatible_since) VALUES ({}, {}){}",
@@ -265,7 +280,9 @@ std::vector<Migration> migrations(const ControlSql& control) {
         std::ranges::move(
             create_control_table(control, table), std::back_inserter(baseline.statements));
     baseline.statements.push_back(record_version(control, 1, 1));
-    return {baseline};
+    Migration rules{2, create_control_table(control, rule_table({control}))};
+    rules.statements.push_back(record_version(control, 2, 1));
+    return {baseline, rules};
 }
 
 std::string select_schema_version(const ControlSql& control) {

@@ -6,7 +6,7 @@
 namespace rowq::detail::sql {
 
 // The version of the last of migrations().
-inline constexpr int schema_version = 1;
+inline constexpr int schema_version = 2;
 
 struct Migration {
     int version = 0;

@@ -1,5 +1,7 @@
 #include "features/control/sql/shared_state.hpp"
 
+#include "features/control/sql/rules.hpp"
+
 #include <fmt/format.h>
 
 namespace rowq::detail::sql {
@@ -65,6 +67,9 @@ SharedStateSql::SharedStateSql(const ControlSql& control) {
         " UNION ALL SELECT 'history', settings, NULL, 0 FROM {history_settings} WHERE table_name = {table}"
         " UNION ALL SELECT 'maintain', profile, id, 0 FROM {leases} WHERE table_name = {table} AND " +
         is_live_lease);
+    select_worker_directives = db::Query(
+        select_directives.text() + " UNION ALL SELECT 'rules', NULL, NULL, " +
+        rules_version(control));
     select_requests = query(requests);
     insert_request =
         query("INSERT INTO {requests} (table_name, id, job_id, action, fingerprint, requested_ms)"

@@ -30,6 +30,8 @@ struct SharedStateSql {
     //   "history", settings, NULL, 0
     //   "maintain", profile, id, 0; for each live maintenance lease
     db::Query select_directives;
+    // Adds the version of the rules. An operator must be able to act before migration 2.
+    db::Query select_worker_directives;
     db::Query select_requests; // -> the same, for the requests only
     db::Query insert_request;  // (request id, job id, action, fingerprint)
     db::Query delete_request;  // (request id)

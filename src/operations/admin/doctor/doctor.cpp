@@ -43,6 +43,8 @@ constexpr std::array checks{
     Check{"workers", check_workers, as_worker},
     Check{"declarations", check_declarations, as_worker},
     Check{"pauses", check_pauses, as_worker},
+    Check{"keys", check_keys, as_worker},
+    Check{"limits", check_limits, as_worker},
     Check{"schedules", check_schedules, as_worker},
     Check{"schedules", check_scheduled_jobs, as_worker},
     Check{"waits", check_waits, as_worker},

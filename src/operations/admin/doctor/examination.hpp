@@ -199,6 +199,10 @@ void check_schedules(Examination& exam);
 void check_scheduled_jobs(Examination& exam);
 void check_fifo_groups(Examination& exam);
 
+// key_checks.cpp: the partition keys that are held up, and the limits that apply to nothing.
+void check_keys(Examination& exam);
+void check_limits(Examination& exam);
+
 // push_checks.cpp: whether a push can succeed.
 void check_push(Examination& exam);
 void check_ids(Examination& exam);
@@ -215,6 +219,11 @@ void check_waits(Examination& exam);
 
 // Without this option, a pasted command would change a job or queue of the default table.
 [[nodiscard]] std::string table_option(const Examination& exam);
+[[nodiscard]] std::string queue_option(
+    const std::string& queue); // empty for a queue without a name
+
+// A key or queue that has waited this long by itself is probably not about to recover.
+inline constexpr std::chrono::hours long_hold{24};
 
 // Runs the test of a privilege. False if it fails for another reason, or the feature is not in use.
 [[nodiscard]] bool lacks_privilege(const Examination& exam, const sql::FeaturePrivilege& needed);

@@ -5,6 +5,7 @@
 #include "operations/admin/doctor/examination.hpp"
 #include "operations/admin/explain/explain.hpp"
 #include "operations/admin/explain/reasons.hpp"
+#include "operations/admin/held_keys.hpp"
 #include "operations/admin/job_list.hpp"
 #include "operations/admin/limits.hpp"
 #include "operations/admin/scan_walker.hpp"
@@ -266,6 +267,20 @@ private:
         }
     }
 
+    // check_keys() looks after those.
+    void leave_out_held_jobs(JobsByQueue& jobs) const {
+        HeldJobCounter counter(*tables_, false);
+        for (const auto& [queue, job] : JobsByQueue(jobs)) {
+            const auto split = job.deferred ? std::nullopt : counter.split(queue);
+            if (!split) continue;
+            const auto& due = split->due;
+            if (!due.oldest_job || due.oldest > now() - max_age_)
+                jobs.erase(queue);
+            else
+                jobs[queue] = {*due.oldest_job, queue, false, due.oldest};
+        }
+    }
+
     // The oldest due job of each queue, unless it is known to be young.
     [[nodiscard]] JobsByQueue find_old_jobs() {
         OldestJobs oldest(*tables_);
@@ -279,6 +294,7 @@ private:
         std::erase_if(oldest.by_queue, [&](const auto& one) {
             return one.second.due_since > now() - max_age_;
         });
+        leave_out_held_jobs(oldest.by_queue);
         add_overdue_text_times(oldest.by_queue);
         return std::move(oldest.by_queue);
     }
@@ -342,7 +358,7 @@ private:
                                 (is_wait_in_line(cause) || cause.code == "unknown"));
         // check_waits() tells whether the wait of the job before it can end.
         const bool is_intended = is_limited || live().pause_of(job.queue) != nullptr ||
-                                 job.deferred || cause.code == "batch_wait" ||
+                                 job.deferred || has_code(cause, {"batch_wait", "key_paused"}) ||
                                  is_behind_waiting_job(cause);
         return is_intended || may_be_a_batch(job, cause) ? Severity::info : Severity::warning;
     }

@@ -25,10 +25,6 @@ namespace {
 // The queues with dead jobs that are searched for blocked FIFO groups, with one query each.
 constexpr std::size_t max_fifo_queues = 50;
 
-std::string queue_option(const std::string& queue) {
-    return queue.empty() ? "" : " --queue " + shell_word(queue);
-}
-
 const LiveState& require_live_state(Examination& exam) {
     const auto& live = exam.live();
     if (!live.available)
@@ -173,6 +169,10 @@ void judge_scheduled_job(Examination& exam, const ScheduleInfo& info, const JobI
 
 } // namespace
 
+std::string queue_option(const std::string& queue) {
+    return queue.empty() ? "" : " --queue " + shell_word(queue);
+}
+
 // A user who may not read a feature's definitions counts as needing it. A test may be
 // refused for other reasons: outdated control tables, or the columns that MariaDB misses in an insert.
 bool lacks_privilege(const Examination& exam, const sql::FeaturePrivilege& needed) try {
@@ -293,10 +293,14 @@ void check_declarations(Examination& exam) {
 void check_pauses(Examination& exam) {
     for (const auto& pause : require_live_state(exam).pauses) {
         const auto name = pause.queue.value_or("");
+        const auto now = exam.target().now;
+        auto evidence = about_queue(name, {{"paused for", age_text(now - pause.since)}});
+        if (pause.until) evidence.emplace_back("ends in", age_text(*pause.until - now));
+        if (pause.by_handler) evidence.emplace_back("paused by", "a handler");
+        const bool is_stuck = pause.by_handler && pause.since < now - long_hold;
         exam.add(
-            {"queue_paused", Severity::info,
-             pause.queue ? "a queue is paused" : "the table is paused",
-             about_queue(name, {{"paused for", age_text(exam.target().now - pause.since)}}),
+            {"queue_paused", is_stuck ? Severity::warning : Severity::info,
+             pause.queue ? "a queue is paused" : "the table is paused", evidence,
              "rowq resume" + queue_option(name) + table_option(exam)});
     }
 }
@@ -372,7 +376,7 @@ void check_fifo_groups(Examination& exam) {
     std::size_t searched = 0, blocked = 0;
     for (const auto& queue : exam.stats().queues) {
         const auto queued = queue.due.value + queue.deferred.value + queue.scheduled.value +
-                            queue.retrying.value + queue.waiting.value;
+                            queue.retrying.value + queue.waiting.value + queue.held.value;
         if (queue.dead.value + queue.cancelled.value + queue.expired.value == 0 || queued == 0)
             continue;
         TableSpec table = described;

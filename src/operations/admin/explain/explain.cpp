@@ -12,6 +12,7 @@
 #include "operations/admin/explain/reasons.hpp"
 #include "operations/admin/history.hpp"
 #include "operations/admin/job_list.hpp"
+#include "operations/admin/pauses.hpp"
 #include "operations/admin/workflows.hpp"
 #include "operations/sql/doctor.hpp"
 #include "operations/sql/explain.hpp"
@@ -550,9 +551,15 @@ void FactGatherer::inspect_readable_table() {
     locks_.inspect_statements(target, facts_);
     if (state == JobState::due && facts_.live.available)
         notes_.attempt("check the limits", [&] {
-            facts_.limits = reached_limits(
-                target.database, target.table, facts_.job.value().queue,
-                as_text(facts_.columns.partition_key));
+            facts_.limits =
+                LimitReader(target.database, target.table)
+                    .reached(facts_.job.value().queue, as_text(facts_.columns.partition_key));
+        });
+    if (const auto key = as_text(facts_.columns.partition_key);
+        key && control::is_shared_key(*key) && facts_.live.available)
+        notes_.attempt("check the pauses of its key", [&] {
+            facts_.key_pauses =
+                pauses_of_key(require_shared_state(target.database, target.table, ""), *key);
         });
     if (is_queued(state) && !facts_.columns.queue_is_null)
         notes_.attempt("find the jobs ahead", [&] { find_earlier_jobs(tables); });

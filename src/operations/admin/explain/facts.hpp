@@ -78,6 +78,7 @@ struct JobFacts {
     std::string read_only = {};    // see read_only_reason()
     std::string row_security = {}; // see own_row_security(); read only if the job is missing
     std::vector<ReachedLimit> limits = {};
+    std::vector<Pause> key_pauses = {}; // of its partition key, in any queue
 
     // Locks that other sessions hold.
     std::optional<HeldLock> table_lock = {};

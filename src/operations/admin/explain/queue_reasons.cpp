@@ -1,12 +1,37 @@
 // What holds the job back in its queue: an operator, a limit or the order.
 #include "core/foundation/base/value_conversions.hpp"
 #include "operations/admin/explain/situation.hpp"
+#include "operations/admin/pauses.hpp"
+
+#include <rowq/internal/text.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
 namespace rowq::detail::admin {
+
+namespace {
+
+Reason pause_reason(
+    const Situation& at, std::string code, const std::string& subject, const Pause& pause) {
+    const auto resume = at.command(
+        "resume" + (pause.queue ? at.queue_option() : "") +
+        (pause.partition_key ? " --partition-key " + shell_word(*pause.partition_key) : ""));
+    const auto until =
+        pause.until ? time_in_seconds(std::chrono::ceil<std::chrono::seconds>(*pause.until)) : "";
+    return {
+        std::move(code),
+        fmt::format(
+            "{} has been paused for {}{}{}.", subject, rounded_duration(at.facts.now - pause.since),
+            pause.by_handler ? ", at the request of a handler" : "",
+            pause.until ? ". The pause ends in " + rounded_duration(*pause.until - at.facts.now)
+                        : ""),
+        fmt::format("{} {}.", pause.until ? "Wait, or run" : "Run", resume),
+        known_facts({{"since", time_in_seconds(pause.since)}, {"until", until}})};
+}
+
+} // namespace
 
 void add_cancel_request(const Situation& at, Reasons& reasons) {
     if (std::ranges::count(at.facts.live.cancel_requests, at.facts.id) == 0) return;
@@ -17,10 +42,7 @@ void add_cancel_request(const Situation& at, Reasons& reasons) {
 }
 
 void add_pause(const Situation& at, Reasons& reasons) {
-    // A pause of the table comes first, because a queue cannot be resumed during it.
-    const auto& pauses = at.facts.live.pauses;
-    const auto whole = std::ranges::find_if(pauses, [](const Pause& one) { return !one.queue; });
-    const auto* pause = whole != pauses.end() ? &*whole : at.facts.live.pause_of(at.job().queue);
+    const auto* pause = at.facts.live.pause_of(at.job().queue);
     if (pause == nullptr) {
         const auto is_paused = [](const Subscriber& one) {
             const auto& [process, subscription] = one;
@@ -39,12 +61,15 @@ void add_pause(const Situation& at, Reasons& reasons) {
         return;
     }
     reasons.push_back(
-        {"paused",
-         fmt::format(
-             "{} has been paused for {}.", pause->queue ? "Queue " + *pause->queue : "The table",
-             rounded_duration(at.facts.now - pause->since)),
-         fmt::format("Run {}.", at.command("resume" + (pause->queue ? at.queue_option() : ""))),
-         {{"since", time_in_seconds(pause->since)}}});
+        pause_reason(at, "paused", pause->queue ? "Queue " + *pause->queue : "The table", *pause));
+}
+
+void add_key_pause(const Situation& at, Reasons& reasons) {
+    const auto* pause = longest_pause(at.facts.key_pauses, at.job().queue);
+    if (pause == nullptr) return;
+    const auto& key = pause->partition_key.value();
+    reasons.push_back(pause_reason(at, "key_paused", "Partition key " + key, *pause));
+    reasons.back().evidence.emplace_back("partition_key", key);
 }
 
 void add_limit(const Situation& at, Reasons& reasons, const ReachedLimit& reached) {
@@ -52,14 +77,22 @@ void add_limit(const Situation& at, Reasons& reasons, const ReachedLimit& reache
     const auto key =
         limit.per_partition_key ? as_text(at.facts.columns.partition_key).value_or("") : "";
     const auto subject = limit.per_partition_key
-                             ? fmt::format("partition key {} of {}", key, at.queue_phrase())
+                             ? fmt::format(
+                                   "partition key {} of {}{}", key, at.queue_phrase(),
+                                   limit.partition_key ? ", by its own limit," : "")
                              : at.queue_phrase();
     const auto fix = [&](std::string_view option) {
         return fmt::format(
-            "Wait, or raise the limit with {}.",
+            "Wait, or raise the limit with {}{}.",
             at.command(fmt::format(
                 "limit{}{} {}", at.queue_option(),
-                limit.per_partition_key ? " --per-partition-key" : "", option)));
+                limit.partition_key       ? " --partition-key " + shell_word(key)
+                : limit.per_partition_key ? " --per-partition-key"
+                                          : "",
+                option)),
+            limit.per_partition_key && !limit.partition_key
+                ? ", or for this key alone with --partition-key " + shell_word(key)
+                : "");
     };
     if (limit.concurrency && reached.slots_in_use)
         reasons.push_back(

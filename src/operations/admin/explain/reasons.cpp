@@ -31,6 +31,7 @@ Reasons present_reasons(Situation at) {
     add_waits(at, reasons);
     add_delay(at, reasons);
     add_pause(at, reasons);
+    add_key_pause(at, reasons);
     add_table_locks(at, reasons);
     add_read_only(at, reasons);
     add_unenforceable_limit(at, reasons);

@@ -74,6 +74,7 @@ void add_delay(const Situation& at, Reasons& reasons);
 // In queue_reasons.cpp.
 void add_cancel_request(const Situation& at, Reasons& reasons);
 void add_pause(const Situation& at, Reasons& reasons);
+void add_key_pause(const Situation& at, Reasons& reasons);
 void add_limit(const Situation& at, Reasons& reasons, const ReachedLimit& reached);
 void add_fifo_head(const Situation& at, Reasons& reasons);
 void add_jobs_ahead(const Situation& at, Reasons& reasons);

@@ -860,6 +860,24 @@ TEST_P(Restoring, only_a_resume_ends_a_pause_whose_rows_are_gone) {
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
 }
 
+TEST_P(Restoring, only_a_resume_ends_the_pause_of_a_key_whose_row_is_gone) {
+    const auto keyed = mortal_jobs({.partition_key = true});
+    const Admin of_keys(console(), keyed);
+    of_keys.pause("q", {.partition_key = "a"});
+    add({.id = 1, .account = "a"});
+    auto worker = broker();
+    for (const char* queue : {"q", "witness"})
+        worker.subscribe(keyed, queue, [](const std::string&) {}).poll_interval(often);
+    worker.start();
+    session().run("DELETE FROM rowq_rules");
+    wait_for_a_reading(worker);
+    add({.id = 2, .account = "b"});
+    ASSERT_TRUE(eventually([&] { return count("id = 2") == 0; }));
+    EXPECT_EQ(count(), 1);
+    of_keys.resume("q", "a");
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+}
+
 TEST_P(Restoring, a_pause_outlasts_its_table) {
     gate.open();
     admin().pause("q");

@@ -339,8 +339,8 @@ TEST_P(FairLeases, a_small_search_step_looks_past_the_delayed_jobs_of_a_key) {
         "UPDATE jobs SET retry_after = " + literal(far_future) +
         " WHERE id <> 20;"
         "UPDATE jobs SET priority = 1 WHERE id = 20");
-    const Claiming claims(database(), tenants());
-    detail::limits::DueKeys search(claims.queue());
+    Claiming claims(database(), tenants());
+    detail::limits::DueKeys search(claims.queue(), claims.strategy().key_watch());
     std::vector<Value> keys;
     for (bool is_last = false; !is_last;) {
         const auto found = search.next({}, 1);

@@ -3,6 +3,7 @@
 
 #include "core/foundation/base/value_conversions.hpp"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace rowq::detail::claim {
@@ -16,6 +17,7 @@ RoundRobinCursor::Pass::Pass(RoundRobinCursor& cursor, const Filter& filter, Run
 
 // A scan for several groups often reaches the end of its page, so it asks for the next page at once.
 std::vector<std::string> RoundRobinCursor::Pass::next(std::size_t n) {
+    if (!filter_.fifo_groups.empty()) return next_listed(n);
     const auto* paged = std::get_if<sql::PagedFifoGroupScan>(&cursor_.scan_);
     std::vector<std::string> groups;
     while (groups.empty() && !complete_) {
@@ -36,6 +38,34 @@ std::vector<std::string> RoundRobinCursor::Pass::next(std::size_t n) {
         if (!after_) complete_ = std::exchange(wrapped_, true);
     }
     return groups;
+}
+
+std::vector<std::string> RoundRobinCursor::Pass::next_listed(std::size_t n) {
+    auto rest = filter_.fifo_groups;
+    std::erase_if(rest, [&](const Id& group) { return seen_.contains(rowq::to_string(group)); });
+    std::vector<std::string> groups;
+    if (!complete_ && !rest.empty()) {
+        auto inputs = cursor_.inputs(filter_, {}, n);
+        inputs.ids = sql::list_of_keys(cursor_.queue_.dialect, rest);
+        const auto bind = [&](const auto& scan) { return query::bind(scan.listed, inputs); };
+        const auto results = run_(ClaimCalls{std::visit(bind, cursor_.scan_)});
+        for (const Value& value : results.front().values) {
+            const auto group = as_text(value).value_or("");
+            if (seen_.insert(group).second) groups.push_back(group);
+        }
+    }
+    complete_ = groups.size() < n;
+    return groups;
+}
+
+std::vector<Id> RoundRobinCursor::Pass::listed(const std::vector<std::string>& groups) const {
+    std::vector<Id> ids;
+    for (const auto& name : groups) {
+        const auto found = std::ranges::find(
+            filter_.fifo_groups, name, [](const Id& id) { return rowq::to_string(id); });
+        ids.push_back(found != filter_.fifo_groups.end() ? *found : Id(name));
+    }
+    return ids;
 }
 
 db::Call RoundRobinCursor::scan_call(

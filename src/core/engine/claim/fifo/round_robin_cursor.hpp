@@ -22,7 +22,7 @@ public:
     RoundRobinCursor(const Queue& queue, const sql::FifoGroupScan& scan) noexcept
         : queue_(queue), scan_(scan) {}
 
-    // One claim's iteration over all groups, which wraps around once.
+    // One claim's iteration over all groups, which wraps around once, or over Filter::fifo_groups.
     class Pass {
     public:
         Pass(
@@ -38,6 +38,9 @@ public:
             return scanned_after_;
         }
 
+        // These groups as Filter::fifo_groups has them.
+        [[nodiscard]] std::vector<Id> listed(const std::vector<std::string>& groups) const;
+
         // Whether every group has been examined.
         [[nodiscard]] bool complete() const noexcept { return complete_; }
 
@@ -45,6 +48,8 @@ public:
         void save_position() const { cursor_.move_to(after_); }
 
     private:
+        [[nodiscard]] std::vector<std::string> next_listed(std::size_t n);
+
         RoundRobinCursor& cursor_;
         const Filter& filter_;
         RunCalls run_;

@@ -167,7 +167,7 @@ ClaimResult FileLockClaims::claim_jobs(const ClaimRequest& request) {
 void FileLockClaims::claim_from(
     Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
     ClaimResult& claimed) {
-    const auto& plan = queue_.claim_plan<sql::FileLockPlan>(scan.filter().key);
+    const auto& plan = queue_.claim_plan<sql::FileLockPlan>(scan.filter());
     Candidates candidates(queue_, plan.candidates, read_, scan.after(), scan.filter());
     const auto freed = in_flight_.freed();
     std::size_t skipped = 0;

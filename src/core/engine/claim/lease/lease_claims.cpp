@@ -6,7 +6,7 @@
 #include "core/engine/claim/settle/settlement.hpp"
 #include "core/foundation/base/value_conversions.hpp"
 #include "core/storage/db/conflict_retry.hpp"
-#include "core/storage/sql/claims/key_plans.hpp"
+#include "core/storage/sql/claims/key_survey.hpp"
 
 #include <fmt/format.h>
 
@@ -189,8 +189,7 @@ LeaseClaims::Rows LeaseClaims::lease(const Filter& asked, const Step& step) {
         tx.inputs.expiry = queue_.lease_expiry(tx.inputs.now);
         skipped_.exclude_from(tx.inputs);
         std::visit(
-            [&](const auto& method) { step(method, tx); },
-            queue_.claim_plan<Plan>(filter.key).method);
+            [&](const auto& method) { step(method, tx); }, queue_.claim_plan<Plan>(filter).method);
         return db::Results();
     };
     queue_.transact(claim_limits, work);
@@ -215,7 +214,7 @@ void LeaseClaims::lease_due(
     std::size_t n) const {
     for (const auto& statement : method.setup) tx.run(query::bind(statement, tx.inputs));
     if (!method.setup.empty()) tx.inputs.expiry = queue_.lease_expiry(queue_.clock.now());
-    const auto& scan = queue_.claim_plan<Plan>(tx.filter.key).candidates.value();
+    const auto& scan = queue_.claim_plan<Plan>(tx.filter).candidates.value();
     Candidates due(queue_, scan, tx.run, cursor, tx.filter);
     due.exclude(skipped_);
     while (tx.wants_more(n)) {
@@ -231,7 +230,7 @@ void LeaseClaims::lease_shares(
     const Plan::UpdateReturning&, ClaimTransaction& tx, std::span<KeyShare> shares,
     ShareOf& share_of) const {
     const auto statement_for = [&](const KeyShare& share) -> const sql::Statement& {
-        return std::get<Plan::UpdateReturning>(queue_.claim_plan<Plan>(share.key).method)
+        return std::get<Plan::UpdateReturning>(queue_.key_plan<Plan>(share.key).method)
             .claim.from_head;
     };
     std::vector<db::Call> calls;
@@ -268,7 +267,7 @@ std::map<std::size_t, ClaimedRow> LeaseClaims::lock_first_jobs(
     std::map<std::size_t, ClaimedRow> served;
     constexpr std::size_t worth_a_round_trip = 8;
     if (keys.size() < worth_a_round_trip) return served;
-    tx.inputs.ids = sql::rows_of_keys(queue_.dialect, keys);
+    tx.inputs.ids = sql::list_of_keys(queue_.dialect, keys);
     tx.inputs.limit = std::ssize(keys);
     const auto& statement = method->lock_heads.value();
     Rows rows;
@@ -287,7 +286,7 @@ void LeaseClaims::lease_shares(
     const Plan::SelectUpdate& method, ClaimTransaction& tx, std::span<KeyShare> shares,
     ShareOf& share_of) const {
     const auto scan_for = [&](std::size_t i) -> const sql::CandidateScan& {
-        return queue_.claim_plan<Plan>(shares[i].key).candidates.value();
+        return queue_.key_plan<Plan>(shares[i].key).candidates.value();
     };
     std::vector<Rows> candidates(shares.size());
     auto firsts = lock_first_jobs(tx, shares);
@@ -362,8 +361,13 @@ LeaseClaims::Rows LeaseClaims::read_heads(
         auto inputs = tx.inputs;
         inputs.now = queue_.clock.now(); // must not be earlier than the time of the group scan
         inputs.queue = pass.scanned_after() ? Value{*pass.scanned_after()} : Value{Null{}};
-        inputs.ids = queue_.dialect.list_of(std::vector<Id>(groups.begin(), groups.end()));
-        const auto& statement = locking->lock_heads.value();
+        const bool is_listed = !tx.filter.fifo_groups.empty();
+        inputs.ids = is_listed
+                         ? sql::list_of_keys(queue_.dialect, pass.listed(groups))
+                         : queue_.dialect.list_of(std::vector<Id>(groups.begin(), groups.end()));
+        inputs.limit = std::ssize(groups);
+        const auto& statement =
+            (is_listed ? locking->lock_listed_heads : locking->lock_heads).value();
         query::append_claimed(heads, statement, tx.run(query::bind(statement, inputs)));
         if (heads.size() >= groups.size()) return heads;
         heads.clear();
@@ -664,7 +668,7 @@ LeaseClaims::Rows LeaseClaims::lease_claimable(const Scan& scan, std::size_t& n)
     auto rows = try_lease();
     // The other methods notice an ignored update themselves, and go on to the next row.
     const auto* method =
-        std::get_if<Plan::UpdateReturning>(&queue_.claim_plan<Plan>(scan.filter().key).method);
+        std::get_if<Plan::UpdateReturning>(&queue_.claim_plan<Plan>(scan.filter()).method);
     empty_claims_ = rows.empty() ? empty_claims_ + 1 : 0;
     const bool none_again =
         rows.empty() && (empty_claims_ % empty_claims_per_search == 0 || !skipped_.ids().empty());
@@ -690,7 +694,7 @@ LeaseClaims::Rows LeaseClaims::lease_claimable(const Scan& scan, std::size_t& n)
 }
 
 std::optional<Id> LeaseClaims::first_candidate(const Scan& scan) const {
-    const auto& plan = queue_.claim_plan<Plan>(scan.filter().key).candidates.value();
+    const auto& plan = queue_.claim_plan<Plan>(scan.filter()).candidates.value();
     Candidates due(
         queue_, plan, query::run_in(queue_.database, claim_limits), scan.after(), scan.filter());
     due.exclude(skipped_);

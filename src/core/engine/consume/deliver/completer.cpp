@@ -251,6 +251,7 @@ std::size_t Completer::revoke(const JobList& jobs, runtime::Deadline deadline) {
 claim::FinishedJob Completer::prepare(
     Job& job, std::unique_ptr<claim::ClaimedJob> held) const noexcept {
     const Decision& decision = job.decision();
+    policy_.before_settlement(job);
     claim::Settlement settlement{
         .kind = decision.outcome.value_or(retry()).type(),
         .due_at = decision.due_at,

@@ -86,4 +86,16 @@ JobSupervisor::Time JobSupervisor::check_timeouts(Time now) const {
     return next;
 }
 
+void JobSupervisor::pause_for(const Job& job, Outcome outcome) const noexcept try {
+    if (key_rules_ && outcome.pauses() != PauseScope::none) key_rules_->pause(job.content, outcome);
+} catch (const std::exception&) {
+    return;
+}
+
+void JobSupervisor::announce_change(const std::optional<std::string>& key) const noexcept try {
+    if (key_rules_) key_rules_->announce_change(key);
+} catch (const std::exception&) {
+    return;
+}
+
 } // namespace rowq::detail::consume

@@ -36,6 +36,18 @@ public:
     [[nodiscard]] virtual std::optional<Cancel> find(const Job& job, runtime::Time since) = 0;
 };
 
+// What one subscription shares with other processes about partition keys. Thread safe. No call waits for the database.
+class KeyRules {
+public:
+    virtual ~KeyRules() = default;
+
+    [[nodiscard]] virtual bool is_paused(const Content& job) const = 0;
+    // Carries out the pause that a handler has asked for with the job's outcome.
+    virtual void pause(const Content& job, Outcome outcome) = 0;
+    // Has all processes look at a key again, or at all keys; see KeyWatch.
+    virtual void announce_change(const std::optional<std::string>& key) = 0;
+};
+
 // Thread safe. Calls the observer, so do not hold the consumer's lock.
 class JobSupervisor {
 public:
@@ -68,6 +80,15 @@ public:
     // Returns the decision that ends a job which has not started by its deadline.
     [[nodiscard]] Decision expiry(const Job& job) const;
 
+    // Call before the first claim. Otherwise no key is ever paused.
+    void obey(std::shared_ptr<KeyRules> rules) { key_rules_ = std::move(rules); }
+    [[nodiscard]] bool is_key_paused(const Job& job) const {
+        return key_rules_ && job.content.partition_key && key_rules_->is_paused(job.content);
+    }
+    // Out of memory, these two do nothing. The next job then meets what this one has, or a sweep finds the key.
+    void pause_for(const Job& job, Outcome outcome) const noexcept;
+    void announce_change(const std::optional<std::string>& key) const noexcept;
+
     // Interrupts and reports the jobs that have timed out. Returns when to call again.
     [[nodiscard]] Time check_timeouts(Time now) const;
 
@@ -81,6 +102,7 @@ private:
     const Reporter& reporter_;
     std::function<JobList()> started_jobs_;
     std::unique_ptr<Cancels> cancels_;
+    std::shared_ptr<KeyRules> key_rules_;
 };
 
 } // namespace rowq::detail::consume

@@ -115,6 +115,11 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
                 error.text());
         return Decision{.reason = Reason::no_resources};
     }
+    if (supervisor_.is_key_paused(job)) {
+        // The next claim may return it again: one from all queues leaves out only the keys that are paused in all.
+        delivery_history_.delay(job, std::chrono::seconds(1));
+        return Decision{};
+    }
     if (auto* attachment = job.attachment()) try {
             attachment->prepare();
             if (was_halted(job)) return after_halt(job);

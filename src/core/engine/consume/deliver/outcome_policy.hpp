@@ -37,6 +37,11 @@ public:
     // becomes the error of the run.
     void report_failed_step(const Job& job, const JobFailure& failure, bool ends_run) const;
 
+    // Call before the job's decision is sent, so that no job that its outcome pauses starts after that.
+    void before_settlement(const Job& job) const noexcept {
+        if (const auto& outcome = job.decision().outcome) supervisor_.pause_for(job, *outcome);
+    }
+
     [[nodiscard]] bool must_stop(Job& job) const; // see Job::must_stop()
     [[nodiscard]] bool reads_cancel_requests() const { return supervisor_.watches(); }
 

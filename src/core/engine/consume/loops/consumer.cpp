@@ -130,10 +130,11 @@ claim::ClaimCallbacks Consumer::claim_callbacks() {
 }
 
 // Null if a claim takes the place of the question. A drain, a readiness check and a batch that fills up also look at
-// something when they claim. And the question would read a bloated head that a claim skips.
+// something when they claim. And the question would read a bloated head, or the keys that a claim skips.
 const sql::Statement* Consumer::poll_question() const {
     if (config_.options->drain || config_.options->checks_readiness_while_idle ||
-        claimer_.waits_for_batches() || claims_->has_bloated_head() || claims_without_asking())
+        claimer_.waits_for_batches() || claims_->has_bloated_head() || admission_.selects_keys() ||
+        claims_without_asking())
         return nullptr;
     return &inspector_.poll_question(intake_.pacer.is_paced(queue_.timeline.now()));
 }
@@ -291,6 +292,10 @@ void Consumer::on_done(Job& job, bool committed, Feedback feedback) noexcept {
         else
             context_.wake(queue_.dead_letter, "");
     }
+    // Other processes cannot foresee that the job enters another queue, or that it ends before its time.
+    const bool has_moved = decision.outcome == dead_letter() && !queue_.dead_letter.empty();
+    if (committed && (has_moved || config_.only_job) && job.content.partition_key)
+        supervisor_.announce_change(job.content.partition_key);
     if (committed && decision.outcome == dead_letter()) inspector_.job_died(job.content);
     Lock lock(mutex_);
     const Time now = queue_.timeline.now();
@@ -332,7 +337,14 @@ void Consumer::limit_workers(std::size_t usable) {
     if (has_started_) dispatch(queue_.timeline.now());
 }
 
-void Consumer::set_paused(bool paused, const admission::Names& groups) {
+void Consumer::set_key_pause(const std::string& key, Time until) {
+    admission_.set_key_pause(key, until);
+    const std::lock_guard lock(mutex_);
+    intake_.pacer.claim_by(admission_.next_key_to_return());
+    dispatch(queue_.timeline.now());
+}
+
+void Consumer::set_paused(bool paused, const admission::Names& groups, std::string_view until) {
     Lock lock(mutex_);
     const bool was_paused = admission_.paused();
     if (!admission_.set_pauses(paused, groups)) return;
@@ -344,7 +356,7 @@ void Consumer::set_paused(bool paused, const admission::Names& groups) {
     if (paused == was_paused) return;
     if (paused)
         reporter_.report(
-            {.type = BrokerEvent::Type::paused, .text = "paused until \"rowq resume\""});
+            {.type = BrokerEvent::Type::paused, .text = fmt::format("paused {}", until)});
     else
         reporter_.report({.type = BrokerEvent::Type::resumed, .text = "resumed"});
 }
@@ -392,7 +404,7 @@ Consumer::Time Consumer::held_until() const {
     if (!intake_.is_open()) return runtime::never;
     const Time redelivery =
         delivery_history_.has_delayed() ? delivery_history_.next_expiry() : runtime::never;
-    return std::min(intake_.held_until(), redelivery);
+    return std::min({intake_.held_until(), redelivery, admission_.next_key_to_return()});
 }
 
 bool Consumer::release_stale() {

@@ -69,7 +69,11 @@ public:
 
     // Reports a change to the observer. Pausing releases the jobs that have not started.
     // `groups` are the paused FIFO groups of a subscription to all of them.
-    void set_paused(bool paused, const admission::Names& groups = {});
+    void set_paused(
+        bool paused, const admission::Names& groups = {},
+        std::string_view until = "until \"rowq resume\"");
+    // See Admission. A job of the key that has been claimed is released when its turn comes.
+    void set_key_pause(const std::string& key, Time until);
     void set_suspended(bool suspended); // the program's own pause, which is not reported
     // Calls `change`, which returns whether it has changed the gate's rules, and returns that. A change
     // releases the jobs that have not started.
@@ -77,6 +81,7 @@ public:
 
     [[nodiscard]] SubscriptionStatus status() const;
     [[nodiscard]] JobSupervisor& supervisor() noexcept { return supervisor_; }
+    [[nodiscard]] const JobSupervisor& supervisor() const noexcept { return supervisor_; }
     [[nodiscard]] admission::Admission& admission() noexcept { return admission_; }
     [[nodiscard]] Wakeups& wakeups() noexcept { return wakeups_; }
 
@@ -205,7 +210,7 @@ protected:
     ClaimErrors claim_errors_;
     std::unique_ptr<claim::Claims> claims_;
     admission::Admission admission_;
-    QueueInspector inspector_{queue_, reporter_};
+    QueueInspector inspector_{queue_, reporter_, claims_->key_watch()};
     JobSupervisor supervisor_{config_, queue_, reporter_, [this] { return started_jobs(); }};
     DeliveryHistory delivery_history_;
     OutcomePolicy policy_;

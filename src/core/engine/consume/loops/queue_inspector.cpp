@@ -18,6 +18,7 @@ void QueueInspector::inspect(const claim::Filter& filter) {
     if (invalid_ids_reported_ == 0) report_invalid_ids(queue_.inputs(filter));
     if (!is_due(false)) return;
     checked_at_ = queue_.timeline.now();
+    if (watch_.is_on()) return; // both would read all the keys that wait
     report_unknown_kinds(queue_.inputs(filter));
     report_dead_heads(queue_.inputs(filter));
 }

@@ -1,7 +1,7 @@
 // Finds out why a claim has found nothing, and reports what an operator should know.
 #pragma once
 
-#include "core/engine/claim/queue.hpp"
+#include "core/engine/claim/keys/key_watch.hpp"
 #include "core/engine/consume/deliver/reporter.hpp"
 #include "core/foundation/runtime/timeline.hpp"
 
@@ -19,8 +19,9 @@ namespace rowq::detail::consume {
 // Thread safe; never call it with a lock held. The queries throw what the database throws.
 class QueueInspector {
 public:
-    QueueInspector(const claim::Queue& queue, const Reporter& reporter) noexcept
-        : queue_(queue), reporter_(reporter) {}
+    QueueInspector(
+        const claim::Queue& queue, const Reporter& reporter, const claim::KeyWatch& watch) noexcept
+        : queue_(queue), reporter_(reporter), watch_(watch) {}
 
     // Looks for due rows with invalid ids, and at most every ten seconds for the others.
     void inspect(const claim::Filter& filter);
@@ -46,6 +47,7 @@ private:
 
     const claim::Queue& queue_;
     const Reporter& reporter_;
+    const claim::KeyWatch& watch_;
     std::atomic<std::int64_t> invalid_ids_reported_ = 0;
     std::atomic<Time> checked_at_ = Time::min();
     std::mutex mutex_; // guards all that follows

@@ -19,7 +19,13 @@ void Wakeups::wake_locked() {
 void Wakeups::claim_returned(bool found_jobs, runtime::Time now) {
     if (std::exchange(expects_job_, false) && !found_jobs)
         intake_.pacer.claim_by(now + tuning::clock_skew);
-    intake_.pacer.claim_by(history_.next_expiry());
+    intake_.pacer.claim_by(std::min(history_.next_expiry(), admission_.next_key_to_return()));
+}
+
+void Wakeups::wake_keys(const ChangedKeys& keys) {
+    if (!keys) admission_.look_at_key(std::nullopt);
+    for (const auto& key : keys.value_or(std::vector<std::string>())) admission_.look_at_key(key);
+    if (admission_.selects_keys()) wake();
 }
 
 Intake::Load Wakeups::load() const {

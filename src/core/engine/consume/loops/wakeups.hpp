@@ -13,6 +13,9 @@
 
 namespace rowq::detail::consume {
 
+// The partition keys whose jobs have changed. Empty: any key may be among them.
+using ChangedKeys = std::optional<std::vector<std::string>>;
+
 // Thread safe. Nothing here waits for the database.
 class Wakeups {
 public:
@@ -30,6 +33,8 @@ public:
 
     // Triggers a claim.
     void wake();
+    // Call when rowq has changed or removed jobs of these keys. Only a subscription that passes over keys claims.
+    void wake_keys(const ChangedKeys& keys);
 
     // These two are for a caller that has the mutex and dispatches afterwards.
     void wake_locked();

@@ -89,12 +89,6 @@ Statement select_keys_recursively(const TableSql& t, const Sql& start) {
 
 } // namespace
 
-std::string rows_of_keys(const Dialect& dialect, std::span<const Id> keys) {
-    std::vector<std::string> rows;
-    for (const Id& key : keys) rows.push_back(dialect.list_of({&key, 1}));
-    return joined(rows, " UNION ALL SELECT ");
-}
-
 std::optional<KeyPlans> key_plans(
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog,
     std::string_view dead_letter) {
@@ -117,7 +111,8 @@ std::optional<KeyPlans> key_plans(
     if (by_rows)
         search.key_is_due = t.statement("SELECT " + key_is_due(t, has_key(t, Parameter::key)));
     return KeyPlans{
-        claim_plan(KeyAccess::one_key), claim_plan(KeyAccess::null_key), std::move(search),
+        claim_plan(KeyAccess::one_key), claim_plan(KeyAccess::null_key),
+        dialect.plan(table.with_excluded_keys(), catalog, dead_letter).claim, std::move(search),
         advice ? advice->text() : ""};
 }
 

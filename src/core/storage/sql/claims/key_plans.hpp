@@ -14,7 +14,4 @@ namespace rowq::detail::sql {
     const Dialect& dialect, const TableSpec& table, const Catalog& catalog,
     std::string_view dead_letter);
 
-// The list parameter of LeasePlan::SelectUpdateRead::lock_heads, for at least one key.
-[[nodiscard]] std::string rows_of_keys(const Dialect& dialect, std::span<const Id> keys);
-
 } // namespace rowq::detail::sql

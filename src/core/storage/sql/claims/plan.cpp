@@ -39,9 +39,9 @@ struct StatementList {
         add_all(n, p.from_head, p.after_cursor, p.next_priority);
     }
     void add(Name n, const RecursiveFifoGroupScan& p) {
-        add_all(n, p.from_first, p.after_fifo_group);
+        add_all(n, p.from_first, p.after_fifo_group, p.listed);
     }
-    void add(Name n, const PagedFifoGroupScan& p) { add_all(n, p.page, p.last_of_page); }
+    void add(Name n, const PagedFifoGroupScan& p) { add_all(n, p.page, p.last_of_page, p.listed); }
     void add(Name n, const SequencePlan& p) { add_all(n, p.setup, p.first_jobs, p.lease); }
     void add(Name n, const LeasePlan& p) {
         add_all(n, p.candidates, p.method, p.fifo_groups, p.requeue_expired);
@@ -49,7 +49,7 @@ struct StatementList {
     void add(Name n, const LeasePlan::UpdateReturning& p) { add(n, p.claim); }
     void add(Name n, const LeasePlan::SelectUpdate& p) { add_all(n, p.setup, p.update); }
     void add(Name n, const LeasePlan::SelectUpdateRead& p) {
-        add_all(n, p.setup, p.update, p.read_jobs, p.lock_heads);
+        add_all(n, p.setup, p.update, p.read_jobs, p.lock_heads, p.lock_listed_heads);
     }
     void add(Name n, const LeasePlan::RenewReturning& p) { add(n, p.update); }
     void add(Name n, const LeasePlan::LockThenRenew& p) {
@@ -70,12 +70,6 @@ struct StatementList {
         add_all(n, p.ack, p.lock_rows, p.ack_or_fail, p.lock_or_fail);
     }
 };
-
-void replace_listed_texts(
-    const std::vector<NamedStatement>& to, const std::vector<NamedStatement>& from) {
-    for (std::size_t i = 0; i < from.size(); ++i)
-        to.at(i).statement->replace_text(*from[i].statement);
-}
 
 } // namespace
 
@@ -112,17 +106,22 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
 std::vector<NamedStatement> list_statements(const KeyPlans& plans) {
     const auto& [front, first_page, next_page, null_is_due, key_is_due] = plans.search;
     StatementList list;
-    list.add_all("claiming by partition key", plans.one_key, plans.null_key);
+    list.add_all("claiming by partition key", plans.one_key, plans.null_key, plans.other_keys);
     list.add_all("finding partition keys", front, first_page, next_page, null_is_due, key_is_due);
     return std::move(list.all);
 }
 
+void replace_texts(const std::vector<NamedStatement>& to, const std::vector<NamedStatement>& from) {
+    for (std::size_t i = 0; i < from.size(); ++i)
+        to.at(i).statement->replace_text(*from[i].statement);
+}
+
 void replace_texts(const QueuePlan& plan, const QueuePlan& regenerated) {
-    replace_listed_texts(list_statements(plan), list_statements(regenerated));
+    replace_texts(list_statements(plan), list_statements(regenerated));
 }
 
 void replace_texts(const KeyPlans& plans, const KeyPlans& regenerated) {
-    replace_listed_texts(list_statements(plans), list_statements(regenerated));
+    replace_texts(list_statements(plans), list_statements(regenerated));
 }
 
 } // namespace rowq::detail::sql

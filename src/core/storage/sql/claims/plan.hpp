@@ -39,10 +39,12 @@ struct CandidateScan {
 struct RecursiveFifoGroupScan {
     Statement from_first;
     Statement after_fifo_group; // starts after Parameter::queue
+    Statement listed;           // examines only Parameter::ids, from list_of_keys(), in their order
 };
 struct PagedFifoGroupScan {
     Statement page; // examines one page of groups after Parameter::queue; NULL: the first page
     Statement last_of_page; // selects the last group of that page, unless no page follows
+    Statement listed;       // as above
 };
 using FifoGroupScan = std::variant<RecursiveFifoGroupScan, PagedFifoGroupScan>;
 
@@ -71,8 +73,10 @@ struct LeasePlan {
     struct SelectUpdateRead : SelectUpdate {
         Statement read_jobs;
         // Locks the first job of each listed FIFO group or, in KeyPlans::one_key, of each key in
-        // rows_of_keys().
+        // list_of_keys().
         std::optional<Statement> lock_heads;
+        // The same for groups that no page has found, and that come from list_of_keys().
+        std::optional<Statement> lock_listed_heads;
     };
 
     // Renews a list of leases, and returns the id and token of those still held.
@@ -207,7 +211,7 @@ struct SettlementPlan {
 
 struct InspectionPlan {
     Statement find_row; // selects a row by id and incarnation, with its lease token if there is one
-    // Given queue names in `ids`, selects the zero-based positions of those that have a due row.
+    // Given `limit` queue names in `ids`, selects the zero-based positions of those that have a due row.
     // Rows under a row or advisory lock count; rows with an active lease do not.
     Statement due_queues;
     Statement unfinished; // returns a row if the queue has an unfinished job, due or not
@@ -264,10 +268,11 @@ struct KeySearchPlan {
     std::optional<Statement> key_is_due = {};
 };
 
-// For claims of one partition key. Both plans have the same alternatives as QueuePlan::claim.
+// For claims of some partition keys. The three plans have the same alternatives as QueuePlan::claim.
 struct KeyPlans {
     ClaimPlan one_key; // claims the jobs of Parameter::key
     ClaimPlan null_key;
+    ClaimPlan other_keys; // leaves out Parameter::partition_keys, which would slow the usual claim
     KeySearchPlan search;
     std::string index_advice; // a warning with DDL if the index was missing at startup, or empty
 };
@@ -283,5 +288,6 @@ struct NamedStatement {
 // Switches a plan that is in use to the texts that were generated from a newer catalog.
 void replace_texts(const QueuePlan& plan, const QueuePlan& regenerated);
 void replace_texts(const KeyPlans& plans, const KeyPlans& regenerated);
+void replace_texts(const std::vector<NamedStatement>& to, const std::vector<NamedStatement>& from);
 
 } // namespace rowq::detail::sql

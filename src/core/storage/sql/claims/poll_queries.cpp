@@ -9,11 +9,12 @@ namespace {
 
 std::optional<Statement> select_unknown_kinds(const TableSql& t) {
     if (t.table.claimed_kinds().empty()) return std::nullopt;
+    // One key that waits may have millions of due jobs, so this looks only at the first.
     return t.select(
         {{t.as_text(t.column(Role::kind)), Output::kind}},
-        t.hinted_if_skewed(t.claim_index()) +
-            where({in_subscription(t), is_pending(t), has_due_time(t), "NOT " + has_handler(t)}) +
-            " LIMIT 100");
+        "(SELECT " + t.column(Role::kind) + " FROM " + t.hinted_if_skewed(t.claim_index()) +
+            where({in_subscription(t), is_pending(t), has_due_time(t)}) +
+            " LIMIT 1000) AS rowq_due WHERE NOT " + has_handler(t) + " LIMIT 100");
 }
 
 std::optional<Statement> due_queues_of_any_kind(const TableSql& t, const DueQueues& due_queues) {

@@ -250,7 +250,8 @@ Sql is_no_skipped_suspect(const TableSql& t) {
 Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {
     Sql due = conjunction({is_due(t, time, extra), is_no_skipped_suspect(t)});
     if (!t.table.excludes_keys()) return due;
-    const std::string key = t.as_text(t.column(Role::partition_key));
+    const std::string key =
+        t.as_text(t.column(Role::partition_key)).append(t.dialect.exact_collation());
     return conjunction({not_in_list(key, t.dialect.not_listed(), Parameter::partition_keys), due});
 }
 
@@ -258,6 +259,16 @@ Sql is_not_held(const TableSql& t) {
     return not_in_list(
         t.as_text(t.column(Role::queue)).append(t.dialect.exact_collation()),
         t.dialect.not_listed(), Parameter::held_fifo_groups);
+}
+
+Sql is_listed(const TableSql& t, Role role, const Sql& list) {
+    const auto* column = t.find(role);
+    const auto [before, after] =
+        t.dialect.list_elements(column != nullptr ? column->type : "bigint");
+    const Sql elements = before + list + after;
+    return t.column(role) + (t.dialect.index_features().may_filter_keys
+                                 ? " = ANY(ARRAY(" + elements + "))"
+                                 : " IN (" + elements + ")");
 }
 
 Sql is_not_last_attempt(const TableSql& t) {

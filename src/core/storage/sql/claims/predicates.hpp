@@ -72,6 +72,9 @@ struct OrderedScan {
 // The row's FIFO group, as that row spells it, is not in Parameter::held_fifo_groups.
 [[nodiscard]] Sql is_not_held(const TableSql& t);
 
+// The column's value is in `list`, which Dialect::list_of() has made. An index on the column serves this.
+[[nodiscard]] Sql is_listed(const TableSql& t, Role role, const Sql& list);
+
 // The job has exactly one of these kinds, where "" stands for none. No condition for an empty list.
 [[nodiscard]] Sql has_kind(const TableSql& t, std::span<const std::string> kinds);
 // The subscription claims the job's kind.

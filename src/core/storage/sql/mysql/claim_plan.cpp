@@ -4,6 +4,7 @@
 
 #include "core/storage/sql/claims/custom_sql.hpp"
 #include "core/storage/sql/claims/fifo.hpp"
+#include "core/storage/sql/claims/key_survey.hpp"
 #include "core/storage/sql/claims/poll_queries.hpp"
 #include "core/storage/sql/claims/settlement.hpp"
 #include "core/storage/sql/mysql/catalog.hpp"
@@ -215,8 +216,7 @@ Sql scanned_fifo_group_has_no(const TableSql& t, Leases leases) {
 }
 
 // Locks the first due job of each listed partition key, for a tenth of the cost of a statement per
-// key. The empty branch of the union gives the keys the type and collation of their column. Each key
-// gets a result row: without an id if it has no due job, or if that job is locked.
+// key. Each key gets a result row: without an id if it has no due job, or if that job is locked.
 Statement lock_first_of_keys(const TableSql& one_key) {
     const TableSpec table = one_key.table.with_key_access(KeyAccess::each_key);
     const TableSql t{one_key.dialect, table, one_key.catalog};
@@ -228,29 +228,50 @@ Statement lock_first_of_keys(const TableSql& one_key) {
     return t.select(
         columns, "(SELECT rowq_key, (SELECT " + t.id + " FROM " + t.hinted(t.claim_index().index) +
                      where({key + " = rowq_key", due}) + " ORDER BY " + key + ", " +
-                     t.claim_order() + " LIMIT 1) AS rowq_first FROM (SELECT " + key +
-                     " AS rowq_key FROM " + t.name + " WHERE false UNION ALL SELECT " +
-                     Parameter::ids + t.list_suffix(Role::partition_key) +
-                     "...) AS rowq_keys LIMIT " + Parameter::limit + ") AS rowq_firsts LEFT JOIN " +
+                     t.claim_order() + " LIMIT 1) AS rowq_first FROM (" +
+                     select_listed_keys(t, Role::partition_key, "rowq_key") +
+                     ") AS rowq_keys LIMIT " + Parameter::limit + ") AS rowq_firsts LEFT JOIN " +
                      rows_by_id(t) + " ON " +
                      conjunction({t.id + " = rowq_first", key + " = rowq_key", due}) + skip_locked);
 }
 
-// Locks the first unfinished job of each listed FIFO group. Bind Parameter::queue to the same page
-// cursor as in the scan that found the groups.
-std::optional<Statement> lock_heads(const TableSql& t) {
-    if (t.table.key_access() == KeyAccess::one_key) return lock_first_of_keys(t);
-    if (!t.table.all_fifo_groups()) return std::nullopt;
+// Locks the first unfinished job of each FIFO group that `groups` has.
+Statement lock_heads_of(const TableSql& t, const Sql& groups) {
     const Sql claimable = where(
         {in_queue(t, scanned_fifo_group), is_claimable(t),
          scanned_fifo_group_has_no(t, Leases::active_or_expired),
          follows_no_dead_job(t, scanned_fifo_group)});
     return t.select(
         locked_columns(t), "(SELECT rowq_group, " + head_id(t, scanned_fifo_group) +
-                               " AS rowq_head FROM " + group_page(t) + " WHERE rowq_group IN (" +
-                               Parameter::ids + t.list_suffix(Role::queue) +
-                               "...)) AS rowq_heads STRAIGHT_JOIN " + rows_by_id(t) + " ON " +
-                               t.id + " = rowq_head" + claimable + skip_locked);
+                               " AS rowq_head FROM " + groups + ") AS rowq_heads STRAIGHT_JOIN " +
+                               rows_by_id(t) + " ON " + t.id + " = rowq_head" + claimable +
+                               skip_locked);
+}
+
+// Bind Parameter::queue to the same page cursor as in the scan that found the groups.
+std::optional<Statement> lock_heads(const TableSql& t) {
+    if (t.table.key_access() == KeyAccess::one_key) return lock_first_of_keys(t);
+    if (!t.table.all_fifo_groups()) return std::nullopt;
+    return lock_heads_of(
+        t, group_page(t) + " WHERE rowq_group IN (" + Parameter::ids + t.list_suffix(Role::queue) +
+               "...)");
+}
+
+// Takes the place of group_page(). See lock_group() for the queue's collation.
+Sql listed_groups(const TableSql& t) {
+    Sql groups = "(" + select_listed_keys(t, Role::queue, scanned_fifo_group) + ") AS rowq_groups";
+    if (const auto* queue = t.table.queue_column())
+        groups << " JOIN (SELECT COALESCE(" << Parameter::subscription_queue << ", "
+               << t.dialect.quote(*queue) << ") AS rowq_queue FROM " << t.name
+               << " LIMIT 1) AS rowq_named";
+    return groups;
+}
+
+std::optional<Statement> lock_listed_heads(const TableSql& t) {
+    if (!t.table.all_fifo_groups()) return std::nullopt;
+    return lock_heads_of(
+        t, "(" + select_listed_keys(t, Role::queue, scanned_fifo_group) +
+               ") AS rowq_groups LIMIT " + Parameter::limit);
 }
 
 FifoGroupScan fifo_group_scan(const TableSql& t) {
@@ -258,20 +279,25 @@ FifoGroupScan fifo_group_scan(const TableSql& t) {
     const Sql free = conjunction(
         {has_due_head(t, scanned_fifo_group), scanned_fifo_group_has_no(t, Leases::active)});
     const Sql locked = "CASE WHEN " + free + " THEN " + try_group_lock(t.table) + " = 1 END";
-    auto page = t.select(
-        group, group_page(t) + where({is_not_dead_letter(t, scanned_fifo_group), locked}) +
-                   " LIMIT " + Parameter::limit);
-    page.takes_named_locks = true;
+    const auto lock_free = [&](const Sql& groups) {
+        auto scan = t.select(
+            group, groups + where({is_not_dead_letter(t, scanned_fifo_group), locked}) + " LIMIT " +
+                       Parameter::limit);
+        scan.takes_named_locks = true;
+        return scan;
+    };
     const std::string name = t.column(Role::queue);
     const Sql last =
         "(SELECT " + name + " FROM " + t.hinted(t.claim_index().index) +
         where({in_subscription_queue(t), t.claim_index().skips_finished ? is_pending(t) : Sql()}) +
         " ORDER BY " + name + " DESC LIMIT 1)";
     return PagedFifoGroupScan{
-        page, t.select(
-                  group, "(SELECT rowq_group FROM " + group_page(t) +
-                             " ORDER BY rowq_group DESC LIMIT 1) AS rowq_last WHERE rowq_group < " +
-                             last)};
+        lock_free(group_page(t)),
+        t.select(
+            group, "(SELECT rowq_group FROM " + group_page(t) +
+                       " ORDER BY rowq_group DESC LIMIT 1) AS rowq_last WHERE rowq_group < " +
+                       last),
+        lock_free(listed_groups(t))};
 }
 
 Sql where_listed(const TableSql& t) {
@@ -295,7 +321,8 @@ LeasePlan lease_plan(const TableSql& t) {
     const LeasePlan::SelectUpdateRead method{
         {claim_setup(t), lease_listed(t)},
         t.select(t.job_columns(true), rows_by_id(t) + listed + " AND " + expiry),
-        lock_heads(t)};
+        lock_heads(t),
+        lock_listed_heads(t)};
     const LeasePlan::LockThenRenew renewal{
         .lock_rows = select_tokens(t, listed + skip_locked),
         .update = t.statement(update + expiry + listed),
@@ -445,7 +472,8 @@ Sql queues_with(const TableSql& t, const IndexChoice& index, const Sql& conditio
         return "SELECT 0 FROM " + rows + where({in_subscription(t), condition}) + " LIMIT 1";
     const std::string queue = t.queue_name(t.table.filter_column());
     return "SELECT DISTINCT FIELD(" + queue + ", " + Parameter::ids + "...) - 1 FROM " + rows +
-           where({queue + " IN (" + Parameter::ids + "...)", condition});
+           where({queue + " IN (" + Parameter::ids + "...)", condition}) + " LIMIT " +
+           Parameter::limit; // the number of queues
 }
 
 Sql due_queues(const TableSql& t) {

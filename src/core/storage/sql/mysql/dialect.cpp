@@ -96,8 +96,8 @@ public:
         return mysql_plan({*this, table, catalog, dead_letter}, row_lock_cursor_);
     }
     // The empty subquery gives the result of COALESCE the column's collation.
-    std::optional<Statement> queue_collation(const TableSpec& table) const override {
-        const auto name = "COALESCE((SELECT " + quote(table.column(Role::queue)) + " FROM " +
+    std::optional<Statement> select_collation(const TableSpec& table, Role role) const override {
+        const auto name = "COALESCE((SELECT " + quote(table.column(role)) + " FROM " +
                           quote_table(table.name()) + " LIMIT 0), 'a')";
         return Statement("SELECT " + name + " = 'A', " + name + " = 'a '");
     }

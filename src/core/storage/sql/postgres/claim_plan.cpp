@@ -4,6 +4,7 @@
 
 #include "core/storage/sql/claims/custom_sql.hpp"
 #include "core/storage/sql/claims/fifo.hpp"
+#include "core/storage/sql/claims/key_survey.hpp"
 #include "core/storage/sql/claims/poll_queries.hpp"
 #include "core/storage/sql/claims/predicates.hpp"
 #include "core/storage/sql/claims/settlement.hpp"
@@ -210,7 +211,8 @@ Sql due_heads(const TableSql& t, const Sql& columns, const Sql& locking) {
 FifoGroupScan fifo_group_scan(const TableSql& t) {
     return RecursiveFifoGroupScan{
         lock_free_groups(t, first_group(t, "") + union_later_groups(t)),
-        lock_free_groups(t, first_group(t, " > " + Parameter::queue) + union_later_groups(t))};
+        lock_free_groups(t, first_group(t, " > " + Parameter::queue) + union_later_groups(t)),
+        lock_free_groups(t, select_listed_keys(t, Role::queue, scanned_fifo_group))};
 }
 
 SequencePlan sequence_plan(const TableSql& t, const Sql& locking) {

@@ -122,7 +122,8 @@ public:
             .default_values = true,
             .key_share_locks = true,
             .has_own_clock = true,
-            .checks_parameter_range = true};
+            .checks_parameter_range = true,
+            .caches_ids = true};
     }
     std::string_view random_integer() const noexcept override { return "floor(random() * 1e15)"; }
     Syntax syntax() const noexcept override {

@@ -3,6 +3,7 @@
 #include "core/storage/sql/sqlite/claim_plan.hpp"
 
 #include "core/storage/sql/claims/fifo.hpp"
+#include "core/storage/sql/claims/key_survey.hpp"
 #include "core/storage/sql/claims/poll_queries.hpp"
 #include "core/storage/sql/claims/settlement.hpp"
 
@@ -136,7 +137,12 @@ std::optional<FifoGroupScan> fifo_group_scan(const TableSql& t) {
                 Parameter::limit,
             {Output::queue});
     };
-    return RecursiveFifoGroupScan{scan(" IS NOT NULL"), scan(" > " + Parameter::queue)};
+    return RecursiveFifoGroupScan{
+        scan(" IS NOT NULL"), scan(" > " + Parameter::queue),
+        t.statement(
+            "SELECT rowq_group FROM (" + select_listed_keys(t, Role::queue, scanned_fifo_group) +
+                ")" + free + " LIMIT " + Parameter::limit,
+            {Output::queue})};
 }
 
 // The lists are materialised, or one would be parsed again for each element of the other.

@@ -216,7 +216,8 @@ Sql select_stored_jobs(const JobView& view, bool with_any_headers) {
          due_at + " AS rowq_due_at", created_at + " AS rowq_created_at",
          last_error_of_job(t) + " AS rowq_error", key + " AS rowq_key",
          headers + " AS rowq_headers",
-         (t.has(Role::kind) ? kind_of_job(t) : "''") + " AS rowq_kind"},
+         (t.has(Role::kind) ? kind_of_job(t) : "''") + " AS rowq_kind",
+         key_of_job(t) + " AS rowq_partition_key"},
         ", ");
     return "SELECT " + columns + " FROM " + t.name;
 }
@@ -297,6 +298,10 @@ Sql matches_filter(const JobView& view, const JobFilter& filter) {
         conditions.push_back(
             t.dialect.exact_text(kind_of_job(t)) + " = " +
             t.dialect.exact_text(Sql::value(*filter.kind)));
+    if (filter.partition_key)
+        conditions.push_back(
+            t.dialect.exact_text(key_of_job(t)) + " = " +
+            t.dialect.exact_text(Sql::value(*filter.partition_key)));
     if (filter.error) conditions.push_back(has_last_error(t, *filter.error));
     if (filter.search) conditions.push_back(mentions_text(t, *filter.search));
     return conjunction(conditions);
@@ -355,6 +360,16 @@ Sql payload_as_string(const TableSql& t) {
 
 std::string kind_of_job(const TableSql& t) {
     return "COALESCE(" + t.as_text(t.column(Role::kind)) + ", '')";
+}
+
+Statement select_keys_of_jobs(const TableSql& t, std::span<const Id> ids) {
+    return t.statement(
+        "SELECT DISTINCT " + t.dialect.exact_text(key_of_job(t)) + " FROM " + t.name +
+        where({id_among(t, ids)}));
+}
+
+std::string key_of_job(const TableSql& t) {
+    return t.table.keyed() ? t.as_text(t.column(Role::partition_key)) : "NULL";
 }
 
 std::string queue_of_job(const TableSql& t) {

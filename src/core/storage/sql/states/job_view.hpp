@@ -97,6 +97,10 @@ struct JobView {
 // An expression for a job's kind, or '' if it has none. The table must have a kind column.
 [[nodiscard]] std::string kind_of_job(const TableSql& t);
 
+// An expression for a job's partition key as text, or NULL if it has none.
+[[nodiscard]] std::string key_of_job(const TableSql& t);
+[[nodiscard]] Statement select_keys_of_jobs(const TableSql& t, std::span<const Id> ids);
+
 // An expression for a job's queue, or '' if the table has no queue column.
 [[nodiscard]] std::string queue_of_job(const TableSql& t);
 

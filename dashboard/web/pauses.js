@@ -11,7 +11,7 @@ async function askForPause(info, { queue, partition_key: key }) {
     const fields = {
         queue: input('Queue', queue, 'all queues'),
         partition_key: input('Key', key, 'all keys'),
-        for: input('For', null, 'until resumed, or as in 10m'),
+        for: input('For', null, 'until resumed'),
     };
     const form = [
         facts([
@@ -19,7 +19,7 @@ async function askForPause(info, { queue, partition_key: key }) {
             ['Key', info.has_partition_keys && !info.redacts && fields.partition_key],
             ['For', fields.for],
         ]),
-        h('p', 'No worker starts such a job meanwhile. Running jobs finish.'),
+        h('p', 'Write a length such as 10m. No worker starts such a job meanwhile. Running jobs finish.'),
     ];
     // A name that comes from a row stays as it is, even if it ends with a space.
     const valueOf = (field) => (field.value === field.defaultValue ? field.value : field.value.trim()) || null;

@@ -70,6 +70,7 @@ const actionScenarios = {
         await button(`Resume key ${key}`).first().click();
         await see('Resumed key');
         await page.getByRole('link', { name: key }).first().click();
+        await page.getByRole('link', { name: /^Due/ }).click();
         await button('Cancel all…').click();
         await audit(page, 'jobs-of-key');
         await button('Cancel 3 jobs').click();

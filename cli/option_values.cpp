@@ -15,7 +15,7 @@ namespace rowq::cli {
 namespace {
 
 constexpr std::array data_operands{"PAYLOAD", "VALUE", "MESSAGE", "COMMAND"};
-constexpr std::array free_texts{"--search", "--error", "--db"}; // a URL has checks of its own
+constexpr std::array free_texts{"--search", "--error", "--db", "--post"}; // URLs have own checks
 
 [[noreturn]] void reject_option_value(const std::string& problem) {
     throw Error(ErrorCode::invalid_config, problem);

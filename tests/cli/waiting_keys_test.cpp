@@ -6,6 +6,7 @@
 #include <rowq/standard_table.hpp>
 
 #include <deque>
+#include <iostream>
 #include <map>
 #include <mutex>
 #include <thread>
@@ -85,18 +86,21 @@ protected:
         return eventually(6 * soon, is_quiet, 1s);
     }
 
-    // Each job has a key of its own, and is pushed when the one before it has started.
+    // Each job has a key of its own, and is pushed when the one before it has started. What the process would
+    // have read anyway meanwhile does not count, because that depends on the machine's speed.
     [[nodiscard]] long long reads_per_job(const std::string& prefix) {
-        constexpr int jobs = 100;
+        constexpr int jobs = 300;
         const auto before = reads();
+        const auto began = std::chrono::steady_clock::now();
         for (int i = 0; i < jobs; ++i) {
             const auto name = prefix + std::to_string(i);
             push(name);
             if (!eventually_starts(name)) throw std::runtime_error(name + " has not started");
         }
+        const auto anyway = idle_reads * ((std::chrono::steady_clock::now() - began) / 1ms) / 1'000;
         worker_.reset();
         if (database().postgres()) end_other_sessions();
-        return (reads() - before) / jobs;
+        return (reads() - before - anyway) / jobs;
     }
 
     void expect_no_harm(const std::optional<Ordering>& order) {
@@ -112,9 +116,9 @@ protected:
         expect_events_to_be_seen();
         ASSERT_TRUE(eventually_idle()) << idle_reads;
         const auto beside_others = reads_per_job("y");
-        RecordProperty("reads", std::to_string(alone) + " " + std::to_string(beside_others));
-        std::printf(
-            "reads per job: %lld alone, %lld beside; idle: %lld\n", alone, beside_others,
+        std::cout << "reads per job: " << alone << " alone, " << beside_others
+                  << " beside the others; idle: " << idle_reads << "/s\n";
+    idle: %lld\n", alone, beside_others,
             idle_reads);
         EXPECT_LE(beside_others, 3 * alone);
         EXPECT_EQ(jobs_of("a-paused"), keys_per_state - 1);

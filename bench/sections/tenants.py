@@ -1,5 +1,8 @@
 """What a few troublesome partition keys, and very many that wait, cost the other keys."""
 
+# mypy: allow-untyped-calls
+# The harness has no annotations.
+
 import functools
 import time
 from collections.abc import Iterator

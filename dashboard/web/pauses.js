@@ -5,8 +5,19 @@ import { facts } from './components.js';
 import { showForm, toast } from './dialogs.js';
 import { h } from './dom.js';
 
-// Only the fields that are left empty cover all queues or keys, so the form says that in each.
+/**
+ * @typedef {Record<string, boolean>} Info The flags of /api/info.
+ * @typedef {{queue: string, partition_key: string, hold?: string, since?: string, until?: string,
+ *     paused_in_all_queues?: boolean}} Key
+ */
+
+/**
+ * Only the fields that are left empty cover all queues or keys, so the form says that in each.
+ * @param {Info} info
+ * @param {{queue: string | null, partition_key?: string}} suggested
+ */
 async function askForPause(info, { queue, partition_key: key }) {
+    /** @param {string} label @param {string | null | undefined} value @param {string} placeholder */
     const input = (label, value, placeholder) => h('input', { 'aria-label': label, value, placeholder });
     const fields = {
         queue: input('Queue', queue, 'all queues'),
@@ -22,6 +33,7 @@ async function askForPause(info, { queue, partition_key: key }) {
         h('p', 'Write a length such as 10m. No worker starts such a job meanwhile. Running jobs finish.'),
     ];
     // A name that comes from a row stays as it is, even if it ends with a space.
+    /** @param {HTMLInputElement} field */
     const valueOf = (field) => (field.value === field.defaultValue ? field.value : field.value.trim()) || null;
     await showForm('Pause jobs', form, 'Pause', async () => {
         await post('pause', Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, valueOf(field)])));
@@ -29,11 +41,15 @@ async function askForPause(info, { queue, partition_key: key }) {
     });
 }
 
-/** `queue` is the name to suggest, or null. */
+/** @param {Info} info @param {string | null} queue The name to suggest. */
 export const newPauseButton = (info, queue) =>
     info.has_control_tables && actionButton(info, 'Pause…', () => askForPause(info, { queue }));
 
-/** A key that is paused in all queues is also resumed in all. */
+/**
+ * A key that is paused in all queues is also resumed in all.
+ * @param {Info} info
+ * @param {Key} key
+ */
 export function keyPauseButton(info, key) {
     const name = key.partition_key;
     if (!key.hold?.startsWith('paused')) {

@@ -118,8 +118,6 @@ protected:
         const auto beside_others = reads_per_job("y");
         std::cout << "reads per job: " << alone << " alone, " << beside_others
                   << " beside the others; idle: " << idle_reads << "/s\n";
-    idle: %lld\n", alone, beside_others,
-            idle_reads);
         EXPECT_LE(beside_others, 3 * alone);
         EXPECT_EQ(jobs_of("a-paused"), keys_per_state - 1);
         EXPECT_EQ(jobs_of("a-limited"), keys_per_state - 1);

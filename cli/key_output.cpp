@@ -1,8 +1,9 @@
 #include "key_output.hpp"
 
-#include "admin_session.hpp"
 #include "bulk_run.hpp"
 #include "dashboard/admin_json.hpp"
+#include "duration.hpp"
+#include "output.hpp"
 
 #include <rowq/internal/text.hpp>
 

@@ -107,6 +107,12 @@ class Node(ResidentTest):
         [job] = self.run_handlers("(job) => ({ ...job }).signal.aborted")
         self.assertEqual(self.result(job), b"false")
 
+    def test_a_signal_that_is_first_read_after_its_job_is_aborted_and_stops_no_other(self) -> None:
+        _, second = self.run_handlers(
+            "(job) => { globalThis.first = job; }", "() => first.signal.reason.code"
+        )
+        self.assertEqual(self.result(second), b"closed")
+
     def test_every_call_refuses_unknown_options(self) -> None:
         advice = {
             "job.parallel('p', {}, { maxBackoff: 1 })": 'write "max_backoff"',

@@ -39,8 +39,8 @@ export class RowqError extends Error {
 }
 /** One attempt at a job. Await each step or wait before you begin the next. */
 export class Job {
-    /** @param {Worker} worker @param {any} message @param {AbortSignal} signal */
-    constructor(worker: Worker, message: any, signal: AbortSignal);
+    /** @param {Worker} worker @param {any} message @param {Stop} stop */
+    constructor(worker: Worker, message: any, stop: Stop);
     /** @type {string} */ id: string;
     /** @type {string} */ kind: string;
     /** @type {string} */ queue: string;
@@ -49,7 +49,7 @@ export class Job {
     /** @type {string} A JSON object. */ headers: string;
     /** @type {Buffer} */ payload: Buffer;
     /** Aborts when the job has to stop, or has ended. Once it has been read, a return after that gives up. */
-    signal: AbortSignal;
+    get signal(): AbortSignal;
     /** True once a shutdown has begun. The job may go on: `signal` aborts only after the grace period. */
     get stopping(): boolean;
     /** Parses the payload. */
@@ -181,8 +181,6 @@ declare class Worker {
     constructor(path: string, handlers: Record<string, Handler>);
     stopping: boolean;
     closed: Promise<any>;
-    /** @param {Job} job */
-    noteSignalRead(job: Job): void;
     /** Runs a handler or a step, and throws unless its return shows that the work is done. @param {() => any} work */
     finish(work: () => any): Promise<any>;
     /** Drops the message if the job has ended, because it would apply to the next one.
@@ -192,6 +190,14 @@ declare class Worker {
     call(job: Job, message: object): Promise<any>;
     /** Holds the job's outcome back until `work` has ended. @template T @param {Promise<T>} work */
     keepOpen<T>(work: Promise<T>): Promise<T>;
+    #private;
+}
+/** A job's request to stop. Most handlers never read it, so its signal and its error are made only on demand. */
+declare class Stop {
+    get signal(): AbortSignal;
+    /** Only the first request counts. @param {string} code @param {string} message */
+    request(code: string, message: string): void;
+    throwIfSeen(): void;
     #private;
 }
 export {};

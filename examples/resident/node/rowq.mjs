@@ -76,13 +76,38 @@ export class RowqError extends Error {
     }
 }
 
+/** A job's request to stop. Most handlers never read it, so its signal and its error are made only on demand. */
+class Stop {
+    /** @type {AbortController | undefined} */ #controller;
+    /** @type {[string, string] | undefined} */ #reason;
+
+    get signal() {
+        if (!this.#controller) {
+            this.#controller = new AbortController();
+            if (this.#reason) this.#controller.abort(new RowqError(...this.#reason));
+        }
+        return this.#controller.signal;
+    }
+
+    /** Only the first request counts. @param {string} code @param {string} message */
+    request(code, message) {
+        this.#reason ??= [code, message];
+        this.#controller?.abort(new RowqError(code, message));
+    }
+
+    throwIfSeen() {
+        this.#controller?.signal.throwIfAborted();
+    }
+}
+
 /** One attempt at a job. Await each step or wait before you begin the next. */
 export class Job {
     #worker;
+    #stop;
     #isInCall = false;
 
-    /** @param {Worker} worker @param {any} message @param {AbortSignal} signal */
-    constructor(worker, message, signal) {
+    /** @param {Worker} worker @param {any} message @param {Stop} stop */
+    constructor(worker, message, stop) {
         this.#worker = worker;
         /** @type {string} */ this.id = message.id;
         /** @type {string} */ this.kind = message.kind;
@@ -91,10 +116,13 @@ export class Job {
         /** @type {string | undefined} */ this.partitionKey = message.partition_key;
         /** @type {string} A JSON object. */ this.headers = message.headers;
         /** @type {Buffer} */ this.payload = readBytes(message, "payload") ?? Buffer.alloc(0);
-        /** Aborts when the job has to stop, or has ended. Once it has been read, a return after that gives up. */
-        this.signal = signal;
-        // Unlike a getter of the class, this one survives `{ ...job }`.
-        Object.defineProperty(this, "signal", { get: () => (worker.noteSignalRead(this), signal) });
+        this.#stop = stop;
+        Object.defineProperty(this, "signal", OWN_SIGNAL);
+    }
+
+    /** Aborts when the job has to stop, or has ended. Once it has been read, a return after that gives up. */
+    get signal() {
+        return this.#stop.signal;
     }
 
     /** True once a shutdown has begun. The job may go on: `signal` aborts only after the grace period. */
@@ -276,6 +304,10 @@ export class Job {
     }
 }
 
+// Unlike the getter of the class, a job's own survives `{ ...job }`.
+const OWN_SIGNAL = { ...Object.getOwnPropertyDescriptor(Job.prototype, "signal"), enumerable: true };
+const PLAIN_ACK = JSON.stringify({ type: "outcome", outcome: "ack", ready: true }) + "\n";
+
 /** @typedef {(job: Job) => any} Handler Returns the job's result: bytes, text, any other JSON, or nothing. */
 
 /**
@@ -302,8 +334,7 @@ class Worker {
     /** @type {{resolve: (reply: any) => void, reject: (error: Error) => void}[]} */ #calls = [];
     /** @type {Set<Promise<any>>} */ #open = new Set();
     /** @type {Job | undefined} */ #job;
-    #stop = new AbortController();
-    #wasSignalRead = false;
+    #stop = new Stop();
     stopping = false;
 
     /** @param {string} path @param {Record<string, Handler>} handlers */
@@ -316,16 +347,11 @@ class Worker {
         this.#send({ type: "hello", version: 1, kinds: Object.keys(handlers) });
     }
 
-    /** @param {Job} job */
-    noteSignalRead(job) {
-        if (job === this.#job) this.#wasSignalRead = true;
-    }
-
     /** Runs a handler or a step, and throws unless its return shows that the work is done. @param {() => any} work */
     async finish(work) {
         const value = await work();
-        await refuseFalseSuccess(value);
-        if (this.#wasSignalRead) this.#stop.signal.throwIfAborted();
+        if (value !== undefined) await refuseFalseSuccess(value);
+        this.#stop.throwIfSeen();
         return value;
     }
 
@@ -368,16 +394,15 @@ class Worker {
         if (message.type === "ping") this.#send({ type: "pong" });
         if (message.type === "job") void this.#run(message);
         if (message.type === "stopping") this.stopping = true;
-        if (message.type === "stop") this.#stop.abort(new RowqError("interrupted", `the job has to stop: ${message.cause}`));
+        if (message.type === "stop") this.#stop.request("interrupted", `the job has to stop: ${message.cause}`);
         if (message.type === "reply") this.#calls.shift()?.resolve(message);
         if (message.type === "error") this.#calls.shift()?.reject(new RowqError(message.code, message.message));
     }
 
     /** @param {any} message */
     async #run(message) {
-        this.#stop = new AbortController();
-        this.#wasSignalRead = false;
-        const job = (this.#job = new Job(this, message, this.#stop.signal));
+        this.#stop = new Stop();
+        const job = (this.#job = new Job(this, message, this.#stop));
         let report;
         try {
             const handlers = /** @type {any} */ (this.#handlers); // rowq sends only the kinds that it has
@@ -389,10 +414,11 @@ class Worker {
         }
         const isEarly = report.outcome === "ack" && this.#open.size > 0;
         if (isEarly) report = { outcome: "dead_letter", error: "the handler has returned during a call: await it" };
-        this.#stop.abort(new RowqError("closed", "the job has ended"));
+        this.#stop.request("closed", "the job has ended");
         while (this.#open.size > 0) await Promise.allSettled(this.#open);
         this.#job = undefined;
-        this.#send({ ...report, type: "outcome", ready: true });
+        if (report.outcome === "ack" && !message.keeps_result) this.#socket.write(PLAIN_ACK);
+        else this.#send({ ...report, type: "outcome", ready: true });
     }
 }
 

@@ -31,13 +31,14 @@ std::optional<CheckedBound> bound_in_constraint(
           {{"and", "c", "between", "?", "and", "l", "and"}, true},
           {{"and", "c", "<", "l", "and"}, false},
           {{"and", "l", ">", "c", "and"}, false}}) {
-        const auto found = std::ranges::search(
-            words, pattern, [&](const std::string& word, std::string_view part) {
+        const auto found = std::search(
+            words.begin(), words.end(), pattern.begin(), pattern.end(),
+            [&](const std::string& word, std::string_view part) {
                 return part == "l" || part == "?" || word == (part == "c" ? column : part);
             });
-        if (!found.empty())
+        if (found != words.end())
             return CheckedBound{
-                found.begin()[std::ranges::find(pattern, "l") - pattern.begin()], is_inclusive};
+                found[std::ranges::find(pattern, "l") - pattern.begin()], is_inclusive};
     }
     return {};
 }

@@ -240,10 +240,9 @@ SqliteWriter::Batch SqliteWriter::extract_if(Requests& from, Predicate matches) 
 void SqliteWriter::drop_cancelled(Batch& batch) {
     const auto cancelled = [](const RequestPtr& request) { return request->cancelled; };
     for (const Batch& dropped : {extract_if(batch, cancelled), extract_if(queue_, cancelled)}) {
-        if (dropped.empty()) continue;
-        fail_all(
-            dropped, std::make_exception_ptr(Error(
-                         ErrorCode::closed, "request cancelled: rowq has closed the database")));
+        for (const RequestPtr& request : dropped) // each thread gets an exception of its own
+            request->fail(std::make_exception_ptr(
+                Error(ErrorCode::closed, "request cancelled: rowq has closed the database")));
     }
 }
 

@@ -318,9 +318,11 @@ protected:
         const double trips_before = relay.round_trips();
         const auto begun = std::chrono::steady_clock::now();
         ASSERT_TRUE(run(300));
-        // Polls follow the clock, so a slow machine sends more of them for each job.
+        // Polls follow the clock, so a slow machine sends more of them for each job. Under a limit
+        // per key, a poll also searches for other keys.
         const double polls =
-            8 * static_cast<double>((std::chrono::steady_clock::now() - begun) / 150ms);
+            (limit.per_partition_key ? 16 : 8) *
+            static_cast<double>((std::chrono::steady_clock::now() - begun) / 150ms);
         const double per_job = (relay.round_trips() - trips_before - polls) / (runs - runs_before);
         EXPECT_LE(per_job, max);
         EXPECT_EQ(recorder->troubles(), "");

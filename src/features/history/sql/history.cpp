@@ -99,10 +99,10 @@ std::vector<HistoryRange> ranges_for(const RunFilter& filter) {
     return ranges;
 }
 
-// Each size is prepared on each connection, so there are only a few.
+// Each size is prepared on each connection, so only the small ones all exist. Those are the rounds of a fleet.
 HistorySql::HistorySql(ControlSql control) : control_(std::move(control)) {
-    for (const std::size_t rows : {1U, 2U, 4U, 8U, 16U, 64U})
-        inserts_.emplace(rows, insert_text(rows));
+    for (std::size_t rows = 1; rows <= 16; ++rows) inserts_.emplace(rows, insert_text(rows));
+    inserts_.emplace(64, insert_text(64));
     const auto parameter = [&](std::size_t number) {
         return control_.dialect().placeholder(number);
     };

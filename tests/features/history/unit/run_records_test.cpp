@@ -84,4 +84,11 @@ TEST(RunRecords, keep_whole_lines_from_the_end_of_the_log) {
     EXPECT_EQ(log.text(), "...\ng line?\n");
 }
 
+TEST(RunRecords, of_a_round_take_one_statement) {
+    const sql::HistorySql history({db::Kind::postgres, "rowq_jobs"});
+    const RunRecord run;
+    for (std::vector runs{&run}; runs.size() <= 16; runs.push_back(&run))
+        EXPECT_EQ(history.insert(runs, 1).size(), 1U) << runs.size();
+}
+
 }} // namespace rowq::detail::history

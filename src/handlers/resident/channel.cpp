@@ -11,23 +11,23 @@
 
 namespace rowq::handlers::resident {
 
-void Channel::send(const Json& message) {
+void Channel::send(const Json& message, std::optional<std::string_view> payload) {
+    const auto line = line_of(message, payload);
     const std::lock_guard lock(sending_);
-    write(message);
+    write(line);
 }
 
 bool Channel::try_send(const Json& message) noexcept try {
     const std::unique_lock lock(sending_, std::try_to_lock);
     pollfd room{socket_.get(), POLLOUT, 0};
     if (!lock || poll(&room, 1, 0) <= 0) return false;
-    write(message);
+    write(line_of(message));
     return true;
 } catch (const std::exception&) {
     return false;
 }
 
-void Channel::write(const Json& message) const {
-    const auto line = message.dump(-1, ' ', false, Json::error_handler_t::replace) + '\n';
+void Channel::write(std::string_view line) const {
     for (std::string_view rest = line; !rest.empty();) {
         const auto sent = ::send(socket_.get(), rest.data(), rest.size(), MSG_NOSIGNAL);
         if (sent < 0 && errno == EINTR) continue;

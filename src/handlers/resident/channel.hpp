@@ -28,7 +28,7 @@ public:
         : socket_(std::move(connected)), max_bytes_(max_bytes) {}
 
     // Blocks while the other end does not read. Throws ChannelClosed.
-    void send(const Json& message);
+    void send(const Json& message, std::optional<std::string_view> payload = {});
     // For a short message. Returns false instead of blocking or throwing.
     bool try_send(const Json& message) noexcept;
 
@@ -44,7 +44,7 @@ public:
     void interrupt() const noexcept;
 
 private:
-    void write(const Json& message) const;
+    void write(std::string_view line) const;
     void read_more();
     [[nodiscard]] std::optional<Json> take_message(std::size_t max_bytes);
 

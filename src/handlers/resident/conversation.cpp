@@ -44,9 +44,8 @@ void Conversation::talk(const std::optional<std::string>& payload) {
     message["headers"] = job_.headers();
     message["keeps_result"] = job_.keeps_result();
     if (const auto& key = job_.partition_key()) message["partition_key"] = *key;
-    if (payload) put_bytes(message, "payload", *payload);
     try {
-        worker_.channel.send(message);
+        worker_.channel.send(message, payload);
         was_sent_ = true;
         report_ = answer_calls();
     } catch (const ChannelClosed& closed) {

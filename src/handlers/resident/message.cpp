@@ -42,6 +42,26 @@ bool is_nested_too_deeply(std::string_view line) {
     return depth > max_depth;
 }
 
+// The JSON library decodes and appends each byte by itself, which takes most of the time of a job with a large payload.
+void append_escaped(std::string& line, std::string_view utf8) {
+    const auto needs_escape = [](unsigned char byte) {
+        return byte < ' ' || byte == '"' || byte == '\\';
+    };
+    for (const auto* next = utf8.begin(); next != utf8.end();) {
+        const auto* const special = std::find_if(next, utf8.end(), needs_escape);
+        line.append(next, special);
+        if (special == utf8.end()) return;
+        line += '\\';
+        if (*special == '\n')
+            line += 'n';
+        else if (*special == '"' || *special == '\\')
+            line += *special;
+        else
+            line += fmt::format("u{:04x}", static_cast<int>(*special));
+        next = special + 1;
+    }
+}
+
 } // namespace
 
 std::string to_base64(std::string_view bytes) {
@@ -71,6 +91,23 @@ void put_bytes(Json& object, const std::string& name, std::string_view bytes) {
         object[name] = bytes;
     else
         object[name + "_base64"] = to_base64(bytes);
+}
+
+std::string line_of(const Json& message, std::optional<std::string_view> payload) {
+    auto line = message.dump(-1, ' ', false, Json::error_handler_t::replace);
+    if (payload) {
+        const bool is_text = is_utf8(*payload);
+        line.reserve(line.size() + payload->size() * 3 / 2 + 32);
+        line.back() = ',';
+        line += is_text ? R"("payload":")" : R"("payload_base64":")";
+        if (is_text)
+            append_escaped(line, *payload);
+        else
+            line += to_base64(*payload);
+        line += R"("})";
+    }
+    line += '\n';
+    return line;
 }
 
 void Members::reject(std::string_view name, std::string_view expected) {

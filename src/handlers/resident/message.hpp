@@ -35,6 +35,11 @@ public:
 // Sets the member `name`, or `name_base64` if the bytes are not UTF-8.
 void put_bytes(Json& object, const std::string& name, std::string_view bytes);
 
+// Returns the line for a message, which is not empty. A `payload` becomes a member as with put_bytes(), but is
+// copied only once.
+[[nodiscard]] std::string line_of(
+    const Json& message, std::optional<std::string_view> payload = {});
+
 // Reads the members of an object, which must outlive it. A member that is null counts as missing.
 // All methods throw Error `invalid_config`, which names the member.
 class Members {

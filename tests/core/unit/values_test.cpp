@@ -182,6 +182,11 @@ TEST(Values, is_utf8) {
          {"\xff", "\x80", "\xc3", "\xc3(", "\xc0\xaf", "\xe0\x80\xaf", "\xe2\x82", "\xed\xa0\x80",
           "\xf0\x80\x80\xaf", "\xf4\x90\x80\x80", "\xf5\x80\x80\x80", "a\xff"})
         EXPECT_FALSE(is_utf8(bad)) << bad;
+    for (std::size_t before = 0; before < 20; ++before) {
+        const std::string ascii(before, 'a');
+        EXPECT_TRUE(is_utf8(ascii + "\xe2\x82\xac" + ascii)) << before;
+        EXPECT_FALSE(is_utf8(ascii + "\xe2\x82" + ascii)) << before;
+    }
 }
 
 #if ROWQ_WITH_RAPIDCHECK

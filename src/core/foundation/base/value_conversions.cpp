@@ -1,6 +1,7 @@
 #include "core/foundation/base/value_conversions.hpp"
 
 #include <cmath>
+#include <cstring>
 
 namespace rowq::detail {
 
@@ -269,6 +270,14 @@ std::optional<std::string> as_text(const Value& value) {
 
 bool is_utf8(std::string_view text) {
     for (std::size_t i = 0; i < text.size();) {
+        if (std::uint64_t word = 0;
+            text.size() - i >= sizeof word) { // eight bytes of ASCII at once
+            std::memcpy(&word, text.data() + i, sizeof word);
+            if ((word & 0x8080'8080'8080'8080U) == 0) {
+                i += sizeof word;
+                continue;
+            }
+        }
         const auto byte = [&](std::size_t at) {
             return at < text.size() ? static_cast<unsigned char>(text[at]) : 0U;
         };

@@ -10,19 +10,18 @@ Sql is_in_named_queue(const TableSql& t, const std::optional<std::string>& queue
     return queue && t.has(Role::queue) ? queue_of_job(t) + " = " + Sql::value(*queue) : Sql();
 }
 
-Statement select_due_jobs_where(
+Sql select_due_jobs_where(
     const JobView& view, const CatalogIndex* index, const std::string& queue, const Sql& condition,
     const std::string& order, std::int64_t limit) {
     const TableSql& t = view.t;
     const auto or_null = [&](Role role) { return t.has(role) ? t.column(role) : "NULL"; };
-    return t.statement(
-        "SELECT " + t.id + ", " + or_null(Role::due_at) + ", " + or_null(Role::created_at) + ", " +
-        (t.has(Role::kind) ? "SUBSTR(" + kind_of_job(t) + ", 1, 255)" : "''") + " FROM " +
-        t.hinted(index) +
-        where(
-            {is_in_named_queue(t, queue), condition, is_pending(t),
-             "(" + has_job_state(view, JobState::due) + ") IS TRUE"}) +
-        " ORDER BY " + order + " LIMIT " + Sql::value(limit));
+    return "SELECT " + t.id + ", " + or_null(Role::due_at) + ", " + or_null(Role::created_at) +
+           ", " + (t.has(Role::kind) ? "SUBSTR(" + kind_of_job(t) + ", 1, 255)" : "''") + " FROM " +
+           t.hinted(index) +
+           where(
+               {is_in_named_queue(t, queue), condition, is_pending(t),
+                "(" + has_job_state(view, JobState::due) + ") IS TRUE"}) +
+           " ORDER BY " + order + " LIMIT " + Sql::value(limit);
 }
 
 } // namespace
@@ -53,15 +52,25 @@ Statement select_jobs_of_key(const JobView& view, const JobFilter& filter, std::
         " LIMIT " + Sql::value(limit));
 }
 
-// The order leads the planner to the index on the key.
+// The order leads the planner to the index on the key. PostgreSQL would apply a list only as a filter on that index,
+// so it gets a range for each key.
 Statement select_due_jobs_of_keys(
     const JobView& view, const CatalogIndex* index, const std::string& queue,
     std::span<const Id> keys, std::int64_t limit) {
-    const std::string key = view.t.column(Role::partition_key);
-    const Sql is_of_keys =
-        key + " IS NOT NULL AND " +
-        is_listed(view.t, Role::partition_key, Sql::value(view.t.dialect.list_of(keys)));
-    return select_due_jobs_where(view, index, queue, is_of_keys, key, limit);
+    const TableSql& t = view.t;
+    const std::string key = t.column(Role::partition_key);
+    const Sql list = Sql::value(t.dialect.list_of(keys));
+    const auto select = [&](const Sql& is_of_keys) {
+        return select_due_jobs_where(
+            view, index, queue, key + " IS NOT NULL AND " + is_of_keys, key, limit);
+    };
+    if (!t.dialect.index_features().may_filter_keys)
+        return t.statement(select(is_listed(t, Role::partition_key, list)));
+    const auto [before, after] = t.dialect.list_elements(t.find(Role::partition_key)->type);
+    return t.statement(
+        "SELECT rowq_due.* FROM (" + (before + list + after) +
+        ") AS rowq_keys(rowq_key), LATERAL (" + select(key + " BETWEEN rowq_key AND rowq_key") +
+        ") AS rowq_due LIMIT " + Sql::value(limit));
 }
 
 Statement select_due_jobs_of_other_keys(
@@ -72,8 +81,8 @@ Statement select_due_jobs_of_other_keys(
     const auto [before, after] = t.dialect.not_listed();
     const Sql is_of_others = "COALESCE(" + key_of_job(t).append(t.dialect.exact_collation()) +
                              Sql(before) + Sql::value(t.dialect.list_of(names)) + after + ", true)";
-    return select_due_jobs_where(
-        view, t.claim_index().index, queue, is_of_others, t.claim_order(), limit);
+    return t.statement(select_due_jobs_where(
+        view, t.claim_index().index, queue, is_of_others, t.claim_order(), limit));
 }
 
 } // namespace rowq::detail::sql

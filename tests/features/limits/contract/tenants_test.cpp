@@ -337,6 +337,29 @@ TEST_P(CustomersWithLeases, a_held_job_hides_no_backlog) {
     EXPECT_LT(stats().oldest_due.value(), admin().stats().now - 23h);
 }
 
+using CustomersOnPostgres = Customers;
+ROWQ_CASES(CustomersOnPostgres, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(CustomersOnPostgres, counting_held_jobs_reads_no_other_key) {
+    use(Mode::ordered);
+    session().run(
+        "INSERT INTO ordered (queue, partition_key, payload) SELECT 'q', 'a' || i % 20000, '' FROM generate_series(1, 200000) i");
+    push("waits", 1, {.delay = 1h});
+    push("waits");
+    session().run("VACUUM ANALYZE ordered");
+    const auto reads = [&] {
+        EXPECT_TRUE(eventually(
+            [&] { return terminate_sessions(session()) == 0; })); // they report as they end
+        database().forget_session();
+        return session().number("SELECT sum(idx_tup_read) FROM pg_stat_user_indexes");
+    };
+    const auto before = reads();
+    EXPECT_EQ(stats().held.value, 1);
+    EXPECT_LT(reads() - before, 200'000);
+}
+
 TEST_P(CustomersWithLeases, a_pause_covers_the_spellings_that_the_key_column_takes_for_equal) {
     in_each_mode([&] {
         admin().pause({}, {.partition_key = "a"});

@@ -14,6 +14,9 @@ using sql::KeyState;
 
 namespace {
 
+constexpr std::int64_t jobs_per_page = 5'000;
+constexpr std::size_t keys_per_query = 500; // MariaDB turns a list of 1,000 into a join
+
 // The description may not have the order that the subscriptions have chosen.
 Ordering order_of_queue(const JobTables& tables, const std::string& queue) {
     for (const auto& worker : tables.live().workers) {
@@ -42,20 +45,56 @@ const sql::CatalogIndex* KeyHeads::index() const {
     return sql::choose_claim_index(target_.dialect, by_key, target_.catalog).index;
 }
 
-bool KeyHeads::read_all(std::size_t max_keys, const std::function<void(Head)>& visit) const {
-    query::Inputs inputs{.limit = 2'000};
-    for (std::size_t keys = 0; plan_ && keys < max_keys;) {
-        const auto rows = fetch(keys == 0 ? plan_->first_page : plan_->next_page, inputs);
-        std::int64_t size = 0;
-        for (std::size_t i = 0; i < rows.rows(); ++i) {
-            size += as_integer(rows.at(i, 3)).value_or(1);
-            if (auto head = head_at(rows, i)) visit(std::move(*head));
-        }
-        if (size < inputs.limit) return true;
-        keys += rows.rows();
-        inputs.key = rows.at(rows.rows() - 1, 0);
+// Looking up the head of a key costs as much as reading about 30 jobs in a row.
+bool KeyHeads::read_all(std::size_t max_keys, const Visit& visit) const {
+    constexpr std::size_t jobs_per_lookup = 30;
+    bool are_keys_small = true;
+    Page page;
+    for (std::size_t keys = 0; plan_ && keys < max_keys; keys += page.keys) {
+        page = are_keys_small ? read_by_rows(page.last_key, visit)
+                              : read_by_keys(page.last_key, visit);
+        if (std::holds_alternative<Null>(page.last_key)) return true;
+        are_keys_small = are_keys_small && page.keys * jobs_per_lookup > jobs_per_page;
     }
     return !plan_;
+}
+
+// Only a key with both delayed and other jobs needs a look at its head. So does the last, which may have more jobs.
+KeyHeads::Page KeyHeads::read_by_rows(const Value& after, const Visit& visit) const {
+    const sql::TableSql t{target_.dialect, ordered_, target_.catalog};
+    const auto rows = fetch(sql::select_key_summaries(t, after, jobs_per_page), {});
+    std::vector<std::string> unclear;
+    std::int64_t jobs = 0;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        const auto all = as_integer(rows.at(i, 1)).value_or(0);
+        const auto delayed = as_integer(rows.at(i, 2)).value_or(0);
+        jobs += all;
+        auto key = as_id(rows.at(i, 0));
+        if (!key) continue;
+        if (jobs == jobs_per_page || (delayed > 0 && delayed < all))
+            unclear.push_back(rowq::to_string(*key));
+        else if (delayed == 0)
+            visit(
+                {std::move(*key), KeyState::free,
+                 ordered_.time(Role::due_at).decode(rows.at(i, 3))});
+    }
+    for (std::span rest(unclear); !rest.empty();) {
+        const auto some = rest.first(std::min(rest.size(), keys_per_query));
+        rest = rest.subspan(some.size());
+        for (auto& head : read(some)) visit(std::move(head));
+    }
+    return {rows.rows(), jobs == jobs_per_page ? rows.at(rows.rows() - 1, 0) : Value()};
+}
+
+KeyHeads::Page KeyHeads::read_by_keys(const Value& after, const Visit& visit) const {
+    const query::Inputs inputs{.limit = 2'000, .key = after};
+    const auto rows = fetch(plan_.value().next_page, inputs);
+    std::int64_t size = 0;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        size += as_integer(rows.at(i, 3)).value_or(1);
+        if (auto head = head_at(rows, i)) visit(std::move(*head));
+    }
+    return {rows.rows(), size < inputs.limit ? Value() : rows.at(rows.rows() - 1, 0)};
 }
 
 std::vector<KeyHeads::Head> KeyHeads::read(std::span<const std::string> keys) const {
@@ -150,7 +189,6 @@ std::vector<Id> HeldJobCounter::paused_keys(const std::string& queue) {
 void HeldJobCounter::count_keys(
     const std::string& queue, const sql::CatalogIndex* index, std::span<const Id> keys,
     DueJobs& sum, SplitJobs* by_kind) const {
-    constexpr std::size_t keys_per_query = 500; // MariaDB turns a list of 1,000 into a join
     while (!keys.empty() && sum.count.value < max_jobs()) {
         const auto some = keys.first(std::min(keys.size(), keys_per_query));
         keys = keys.subspan(some.size());

@@ -20,11 +20,19 @@ public:
 
     [[nodiscard]] bool exist() const noexcept { return plan_.has_value(); }
     [[nodiscard]] const sql::CatalogIndex* index() const;
-    // Returns whether these were all.
-    bool read_all(std::size_t max_keys, const std::function<void(Head)>& visit) const;
+    // Visits at least the keys that have due jobs. A key without delayed jobs may be reported as free, with its earliest
+    // due time. Returns whether these were all.
+    using Visit = std::function<void(Head)>;
+    bool read_all(std::size_t max_keys, const Visit& visit) const;
     [[nodiscard]] std::vector<Head> read(std::span<const std::string> keys) const;
 
 private:
+    struct Page {
+        std::size_t keys = 0;
+        Value last_key = {}; // NULL if no page follows
+    };
+    [[nodiscard]] Page read_by_rows(const Value& after, const Visit& visit) const;
+    [[nodiscard]] Page read_by_keys(const Value& after, const Visit& visit) const;
     [[nodiscard]] db::Result fetch(const sql::Statement& statement, query::Inputs inputs) const;
     [[nodiscard]] std::optional<Head> head_at(const db::Result& rows, std::size_t row) const;
 

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <set>
+#include <unordered_set>
 
 namespace rowq::detail::admin {
 
@@ -27,6 +28,9 @@ public:
             pauses_[pause.partition_key.value()].push_back(std::move(pause));
         limits_.emplace(target.database, target.table);
     }
+
+    // Spares the key a look at its head.
+    void trust_head_of(const KeyStats& key) { free_heads_.insert(&key); }
 
     // Sets the first hold in the order of KeyHold that each key has.
     void examine(std::span<KeyStats> keys) {
@@ -77,7 +81,7 @@ private:
     void add_heads(const std::string& queue, const KeysByName& keys) {
         std::vector<std::string> names;
         for (const auto& [name, key] : keys) {
-            if (key->jobs.value > 1) names.push_back(name);
+            if (key->jobs.value > 1 && !free_heads_.contains(key)) names.push_back(name);
         }
         for (const auto& head :
              heads_.try_emplace(queue, tables_, queue).first->second.read(names)) {
@@ -106,6 +110,7 @@ private:
     const JobTables& tables_;
     std::map<std::string, std::vector<Pause>> pauses_; // by key
     std::map<std::string, KeyHeads> heads_;            // by queue
+    std::unordered_set<const KeyStats*> free_heads_;
     std::optional<LimitReader> limits_;
 };
 
@@ -131,6 +136,9 @@ KeyReport key_report(const JobTables& tables, const KeyQuery& query) {
              {as_integer(rows.at(i, 2)).value_or(0), accuracy}});
 
     HoldFinder finder(tables);
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+        if (as_integer(rows.at(i, 3)) == 0) finder.trust_head_of(keys[i]);
+    }
     for (std::span rest(keys); !rest.empty() && report.held.size() <= query.limit;) {
         const auto some = rest.first(std::min(rest.size(), keys_per_examination));
         rest = rest.subspan(some.size());

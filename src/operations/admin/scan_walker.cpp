@@ -189,6 +189,7 @@ std::vector<ScanWalker::Match> ScanWalker::next(std::int64_t wanted) {
     window_ = std::clamp(std::max(window_, wanted), min_window, max_window);
     const sql::KeyRange range = std::move(ranges_.front());
     ranges_.pop_front();
+    if (is_barren_ && pass_window(range)) return {};
     const auto statement = sql::select_job_keys(view_, scan_, range, condition_, window_);
     const auto rows = tables_.read(statement);
     const auto count = static_cast<std::int64_t>(rows.rows());
@@ -202,6 +203,9 @@ std::vector<ScanWalker::Match> ScanWalker::next(std::int64_t wanted) {
              query::decode_id(statement, rows.row(i).back()),
              read_job_state(rows.at(i, walked_state)).value_or(JobState::other)});
     }
+    // Where skip_ahead() looks for a deep backlog, it needs all rows.
+    is_barren_ = count == max_window && matches.empty() &&
+                 (state_ != JobState::running || !scan_.due_column);
     if (count == window_) {
         if (skip_ahead(rows)) return matches;
         seek(walked_key_of(rows, rows.rows() - 1, scan_.key.size()));
@@ -212,6 +216,16 @@ std::vector<ScanWalker::Match> ScanWalker::next(std::int64_t wanted) {
         position_ = {position_.step, walked_key_of(rows, rows.rows() - 1, scan_.key.size())};
     }
     return matches;
+}
+
+// Moves past a full window without a match, whose rows then need not be sent. Returns false if the next is not such.
+bool ScanWalker::pass_window(const sql::KeyRange& range) {
+    const auto last = tables_.read(
+        sql::select_last_key_unless_any_matches(view_, scan_, range, condition_, window_));
+    if (last.rows() == 0) return false;
+    rows_read_ += window_;
+    if (!skip_ahead(last)) seek(walked_key_of(last, 0, scan_.key.size()));
+    return true;
 }
 
 void ScanWalker::seek(std::vector<Value> key, bool inclusive) {
@@ -289,14 +303,14 @@ bool ScanWalker::skip_ahead(const db::Result& rows) {
 
     if (state_ == JobState::scheduled || state_ == JobState::waiting) {
         const auto encoding = view_.t.table.time(Role::due_at);
+        const auto due = encoding.decode(rows.at(last, walked_key + group.size()));
         Timestamp after = tables_.target().now;
         if (state_ == JobState::waiting)
             after = lifecycle::before_wait_marks;
-        else if (read_job_state(rows.at(last, walked_state)) == JobState::waiting)
+        else if (lifecycle::is_wait_mark(due))
             after = lifecycle::last_wait_mark;
         else if (future)
             return false;
-        const auto due = encoding.decode(rows.at(last, walked_key + group.size()));
         if (future && (!due || due > after || scan_.key.at(group.size()).descending)) return false;
         if (!(undated && nulls_follow)) group.push_back(encoding.encode(after));
     } else if (state_ == JobState::running ? !is_deep_backlog() : !future) {

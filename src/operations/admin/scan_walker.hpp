@@ -73,7 +73,7 @@ public:
     [[nodiscard]] const PageCursor& position() const noexcept { return position_; }
     [[nodiscard]] std::int64_t rows_read() const noexcept { return rows_read_; }
 
-    // Runs one or two queries, and returns the matches in order. The caller needs `wanted` more,
+    // Runs a few queries, and returns the matches in order. The caller needs `wanted` more,
     // and may get fewer or more.
     [[nodiscard]] std::vector<Match> next(std::int64_t wanted);
 
@@ -81,6 +81,7 @@ private:
     void seek(std::vector<Value> key, bool inclusive = false);
     void add_ranges_after(const std::vector<Value>& prefix, const Value* value);
     void name_queues();
+    bool pass_window(const sql::KeyRange& range);
     bool skip_ahead(const db::Result& rows);
 
     const JobTables& tables_;
@@ -91,6 +92,7 @@ private:
     PageCursor position_;
     std::deque<sql::KeyRange> ranges_; // all rows after `position_`, in order
     std::int64_t window_ = 0;          // the rows per query; grows while few of them match
+    bool is_barren_ = false;           // the last window had the largest size, and no match
     std::int64_t rows_read_ = 0;
 };
 

@@ -7,17 +7,6 @@ namespace rowq::detail::sql {
 
 namespace {
 
-// MySQL may scan a table for a list of ids, and wait for every lock in it. So it gets one statement
-// per id, unless a hint forces the primary key on it, which DELETE does not allow.
-const CatalogIndex* key_for_lists(const TableSql& t, RowChange effect) {
-    if (!t.dialect.index_features().hints || effect != RowChange::keeps_keys) return nullptr;
-    for (const auto& index : t.catalog.indexes) {
-        if (index.name == "PRIMARY" && index.columns == std::vector{t.table.column(Role::id)})
-            return &index;
-    }
-    return nullptr;
-}
-
 // The job meets the filter and, unless that names a state, is in one that allows the event.
 Sql matches_for(const JobView& view, const JobFilter& filter, lifecycle::Event event) {
     if (filter.state) return matches_filter(view, filter);
@@ -28,14 +17,15 @@ Sql matches_for(const JobView& view, const JobFilter& filter, lifecycle::Event e
 
 BulkStatements retry_statements(const JobView& view, const JobFilter& filter) {
     const TableSql& t = view.t;
+    const auto* key = key_for_lists(t);
     return bulk_change(
         t, matches_for(view, filter, lifecycle::Event::retry_now),
-        {change_to(t, lifecycle::State::due)}, RowChange::keeps_keys);
+        {change_to(t, lifecycle::State::due, key)}, RowChange::keeps_keys, "NULL", key);
 }
 
 BulkStatements cancel_statements(const JobView& view, const JobFilter& filter) {
     const auto effect = cancel_effect(view.t.table);
-    const auto* key = key_for_lists(view.t, row_change(effect));
+    const auto* key = key_for_lists(view.t);
     auto statements = bulk_change(
         view.t, matches_for(view, filter, lifecycle::Event::cancel),
         {cancel_change(view.t, effect, key)}, row_change(effect), "NULL", key);
@@ -50,20 +40,23 @@ BulkStatements move_statements(
     const Sql condition = conjunction(
         {matches_for(view, filter, lifecycle::Event::move),
          "(" + queue_of_job(t) + " = " + Sql::value(to) + ") IS NOT TRUE"});
-    Sql update = "UPDATE " + t.name + " SET " + t.equals(Role::queue, Sql::value(to));
+    const auto* key = key_for_lists(t);
+    Sql update = "UPDATE " + t.hinted(key) + " SET " + t.equals(Role::queue, Sql::value(to));
     if (t.has(Role::unique_slot))
         update << ", " << t.equals(Role::unique_slot, redriven_rank(t, true));
-    auto statements = bulk_change(t, condition, {update}, RowChange::keeps_keys);
+    auto statements = bulk_change(t, condition, {update}, RowChange::keeps_keys, "NULL", key);
     statements.changes_queued_jobs = true;
     statements.move = statements.change;
     return statements;
 }
 
 BulkStatements erase_statements(const JobView& view, const EraseQuery& query, bool by_id_alone) {
+    const auto* key = key_for_lists(view.t);
     const auto deleting = [&](const Sql& condition) {
         return bulk_change(
             view.t, conjunction({condition, matches_erasure(view.t, query)}),
-            {change_to(view.t, lifecycle::State::deleted)}, RowChange::removes_key);
+            {change_to(view.t, lifecycle::State::deleted, key)}, RowChange::removes_key, "NULL",
+            key);
     };
     const auto all = deleting(matches_filter(view, {}));
     auto statements = deleting(is_deletable(view, {}, {}));
@@ -91,11 +84,12 @@ BulkStatements redrive_statements(
             destination = t.dialect.last_failure(t.column(Role::errors), "queue");
         condition << " AND " << destination << " IS NOT NULL";
     }
-    auto statements =
-        bulk_change(t, condition, {redrive_update(t, false)}, RowChange::keeps_keys, destination);
+    const auto* key = key_for_lists(t);
+    auto statements = bulk_change(
+        t, condition, {redrive_update(t, false, key)}, RowChange::keeps_keys, destination, key);
     if (t.has(Role::queue))
         statements.move = {
-            t.statement(redrive_update(t, true) + where_in_bulk_batch(t, condition))};
+            t.statement(redrive_update(t, true, key) + where_in_bulk_batch(t, condition, key))};
     return statements;
 }
 

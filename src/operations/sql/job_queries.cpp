@@ -61,19 +61,39 @@ Statement select_next_key(const TableSql& t, const JobScan& scan, const KeyRange
         " LIMIT 1");
 }
 
+static Sql select_walked_columns(
+    const JobView& view, const JobScan& scan, const Sql& match, const Sql& state) {
+    const TableSql& t = view.t;
+    Sql future = "NULL";
+    if (scan.due_column)
+        future =
+            value_if(t.column(Role::due_at) + " > " + t.time(Role::due_at, Parameter::now), "1");
+    Sql text = "SELECT " + match + " AS rowq_match, " + state + " AS rowq_state, " + future +
+               " AS rowq_future";
+    for (const auto& column : scan.key) text << ", " << column.name;
+    return text;
+}
+
 Statement select_job_keys(
     const JobView& view, const JobScan& scan, const KeyRange& range, const Sql& condition,
     std::int64_t limit) {
-    const TableSql& t = view.t;
-    Sql text = "SELECT " + value_if(conjunction({scan.member, condition}), "1") + ", ";
-    text << job_state(view) << ", ";
-    if (scan.due_column)
-        text << value_if(
-            t.column(Role::due_at) + " > " + t.time(Role::due_at, Parameter::now), "1");
-    else
-        text << "NULL";
-    for (const auto& column : scan.key) text << ", " << column.name;
-    return t.statement(text + from_key_range(t, scan, range) + limit_of(limit));
+    const Sql match = value_if(conjunction({scan.member, condition}), "1");
+    return view.t.statement(
+        select_walked_columns(view, scan, match, job_state(view)) +
+        from_key_range(view.t, scan, range) + limit_of(limit));
+}
+
+// One statement, so that both parts see the same rows.
+Statement select_last_key_unless_any_matches(
+    const JobView& view, const JobScan& scan, const KeyRange& range, const Sql& condition,
+    std::int64_t limit) {
+    const Sql rows = from_key_range(view.t, scan, range);
+    return view.t.statement(
+        "SELECT * FROM (" + select_walked_columns(view, scan, "NULL", "NULL") + rows +
+        " LIMIT 1 OFFSET " + Sql::value(limit - 1) +
+        ") AS rowq_last WHERE NOT EXISTS (SELECT 1 FROM (SELECT " +
+        value_if(conjunction({scan.member, condition}), "1") + " AS rowq_match" + rows +
+        limit_of(limit) + ") AS rowq_window WHERE rowq_match IS NOT NULL)");
 }
 
 Statement select_highest_ids(

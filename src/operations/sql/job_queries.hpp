@@ -27,6 +27,11 @@ namespace rowq::detail::sql {
 [[nodiscard]] Statement select_job_keys(
     const JobView& view, const JobScan& scan, const KeyRange& range, const Sql& condition,
     std::int64_t limit);
+// The last of those rows, if there are `limit` of them and none meets the condition. It has no state, so
+// the index alone finds it.
+[[nodiscard]] Statement select_last_key_unless_any_matches(
+    const JobView& view, const JobScan& scan, const KeyRange& range, const Sql& condition,
+    std::int64_t limit);
 
 // Takes the `limit` highest ids of these ranges that are below `before`, unless that is NULL. Selects,
 // in descending order, each id, its state, and 1 if the job meets `condition`. `ranges` is not empty.

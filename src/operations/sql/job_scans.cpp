@@ -311,8 +311,10 @@ Sql in_key_range(const TableSql& t, const JobScan& scan, const KeyRange& range) 
 }
 
 Sql from_key_range(const TableSql& t, const JobScan& scan, const KeyRange& range, bool backwards) {
-    const std::size_t tested_null = range.test == KeyRange::Test::null ? 1 : 0;
-    auto order = key_range_order(t, scan, range.prefix.size() + tested_null);
+    // MariaDB would sort all rows by a column that has one value.
+    const bool has_one_value = range.test == KeyRange::Test::null ||
+                               (range.test == KeyRange::Test::among && range.operands.size() == 1);
+    auto order = key_range_order(t, scan, range.prefix.size() + (has_one_value ? 1 : 0));
     if (backwards) std::ranges::transform(order, order.begin(), reversed_term);
     return " FROM " + t.hinted(scan.index) + where({in_key_range(t, scan, range)}) + " ORDER BY " +
            joined(order, ", ");

@@ -24,7 +24,32 @@ Sql select_due_jobs_where(
            " ORDER BY " + order + " LIMIT " + Sql::value(limit);
 }
 
+Sql is_delayed(const TableSql& t) {
+    return t.has(Role::due_at) ? "NOT " + has_due_time(t) : "false";
+}
+
+// In any other order, the dead jobs are not read, although a subscription may have chosen this one.
+Sql may_have_held_head(const TableSql& t) {
+    if (t.table.ordering() != Ordering::key || t.has(Role::status)) return "1";
+    const Sql is_dead =
+        t.has(Role::failed_at) ? t.column(Role::failed_at) + " IS NOT NULL" : "false";
+    return "max(CASE WHEN " + is_delayed(t) + " OR " + is_dead + " THEN 1 ELSE 0 END)";
+}
+
 } // namespace
+
+Statement select_key_summaries(const TableSql& t, const Value& after, std::int64_t limit) {
+    const std::string key = t.column(Role::queue);
+    const Sql follows =
+        std::holds_alternative<Null>(after) ? Sql(" IS NOT NULL") : " > " + Sql::value(after);
+    const std::string due = t.has(Role::due_at) ? t.column(Role::due_at) : "0";
+    return t.statement(
+        "SELECT rowq_key, count(*), count(rowq_delayed), min(rowq_due) FROM (SELECT " + key +
+        " AS rowq_key, CASE WHEN " + is_delayed(t) + " THEN 1 END AS rowq_delayed, " + due +
+        " AS rowq_due FROM " + t.hinted(t.claim_index().index) +
+        where({in_subscription_queue(t), may_be_head(t), key + follows}) + " ORDER BY " + key +
+        " LIMIT " + Sql::value(limit) + ") AS rowq_page GROUP BY rowq_key ORDER BY rowq_key");
+}
 
 Statement select_largest_keys(
     const TableSql& t, const std::optional<std::string>& queue, const Value& last_id,
@@ -39,7 +64,8 @@ Statement select_largest_keys(
         std::holds_alternative<Null>(last_id) ? Sql() : t.id + " <= " + Sql::value(last_id);
     const std::string groups = (t.has(Role::queue) ? queue_of_job(t) + ", " : "") + key;
     return t.statement(
-        "SELECT " + queue_of_job(t) + ", " + key + ", count(*) FROM " + t.name +
+        "SELECT " + queue_of_job(t) + ", " + key + ", count(*), " + may_have_held_head(t) +
+        " FROM " + t.name +
         where({is_in_named_queue(t, queue), key + " IS NOT NULL", unfinished, is_read}) +
         " GROUP BY " + groups + " ORDER BY 3 DESC, 1, 2 LIMIT " + Sql::value(limit));
 }

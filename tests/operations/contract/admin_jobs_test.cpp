@@ -460,6 +460,25 @@ TEST_P(AdminJobs, large_counts_are_labelled_and_small_ones_stay_exact) {
     EXPECT_EQ(to_string(jobs.stats().queues.at(0).scheduled), "10000+");
 }
 
+// The windows without a match are passed on the server.
+TEST_P(AdminJobs, a_search_finds_rare_jobs_in_a_large_table) {
+    create_work();
+    generate(
+        60'000, "priority, due, payload",
+        fmt::format(
+            "i % 2, COALESCE({}, {}), CASE WHEN i IN (7, 31000, 31002, 52001, 59999, 60000) THEN 'a Needle ä' "
+            "WHEN i = 40000 THEN 'a needle Ä' ELSE 'hay' END",
+            time_if("i <= 45000", long_ago), time_if("true", far_ahead)));
+    const auto search = [&](std::optional<JobState> state) {
+        return listed(admin(flat_work()), {.state = state, .search = "neeDLE ä"}, 2);
+    };
+    EXPECT_EQ(search({}), "7 31000 31002 52001 59999 60000");
+    session().run("CREATE INDEX work_claim ON work (priority, due, id)");
+    EXPECT_EQ(search({}), "7 31000 31002 52001 59999 60000");
+    EXPECT_EQ(search(JobState::due), "7 31000 31002");
+    EXPECT_EQ(search(JobState::scheduled), "52001 59999 60000");
+}
+
 TEST_P(AdminJobs, large_counts_tell_kinds_and_retries_apart) {
     create_work();
     session().run("CREATE INDEX work_claim ON work (queue, priority, due, id)");

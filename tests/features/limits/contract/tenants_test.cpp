@@ -337,6 +337,35 @@ TEST_P(CustomersWithLeases, a_held_job_hides_no_backlog) {
     EXPECT_LT(stats().oldest_due.value(), admin().stats().now - 23h);
 }
 
+// Small keys are read in pages of jobs, and large ones one by one. A page may end within a key.
+TEST_P(CustomersWithLeases, held_jobs_are_found_among_many_small_and_large_keys) {
+    use(Mode::ordered);
+    // Only the job at `place` of each 50th key is delayed.
+    const auto add_keys = [&](const std::string& prefix, int keys, int jobs, int place) {
+        const auto count = std::to_string(keys);
+        const auto number = "(i % " + count + ")", name = literal(prefix);
+        session().run(
+            "INSERT INTO ordered (queue, payload, partition_key, retry_after) "
+            "WITH RECURSIVE n(d) AS (SELECT 0 UNION ALL SELECT d + 1 FROM n WHERE d < 199) SELECT 'q', '', " +
+            (mysql() ? "CONCAT(" + name + ", " + number + ")" : name + " || " + number) +
+            ", CASE WHEN i % 50 = 0 AND i - " + number + " = " + std::to_string(keys * place) +
+            " THEN " + instant_from_now(database(), 3'600) + " ELSE " +
+            instant_from_now(database(), -60) +
+            " END FROM (SELECT a.d * 200 + b.d AS i FROM n a, n b) AS numbers WHERE i < " +
+            std::to_string(keys * jobs) + " ORDER BY i");
+    };
+    add_keys("a", 4'000, 3, 0);
+    add_keys("b", 1'000, 3, 1);
+    add_keys("c", 200, 70, 0);
+    add_keys("d", 500, 3, 0);
+    const auto counted = admin().stats({.exact = true}).queues.at(0);
+    const int held = 80 * 2 + 4 * 69 + 10 * 2, delayed = 80 + 20 + 4 + 10;
+    EXPECT_EQ(counted.held.value, held);
+    EXPECT_EQ(counted.due.value, 30'500 - held - delayed);
+    EXPECT_EQ(stats().held.value, held);
+    EXPECT_EQ(admin().keys({.limit = 1'000}).held.size(), 80U + 4 + 10);
+}
+
 using CustomersOnPostgres = Customers;
 ROWQ_CASES(CustomersOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
@@ -345,7 +374,7 @@ ROWQ_CASES(CustomersOnPostgres, cases_where([](const Case& c) {
 TEST_P(CustomersOnPostgres, counting_held_jobs_reads_no_other_key) {
     use(Mode::ordered);
     session().run(
-        "INSERT INTO ordered (queue, partition_key, payload) SELECT 'q', 'a' || i % 20000, '' FROM generate_series(1, 200000) i");
+        "INSERT INTO ordered (queue, partition_key, payload) SELECT 'q', 'a' || i % 2000, '' FROM generate_series(1, 200000) i");
     push("waits", 1, {.delay = 1h});
     push("waits");
     session().run("VACUUM ANALYZE ordered");

@@ -116,7 +116,8 @@ public:
     Sql exact_text(const Sql& text) const override {
         return "CAST(CONVERT(" + text + " USING utf8mb4) AS binary)";
     }
-    // LOWER() ignores binary strings, and a conversion to text fails on invalid characters.
+    // LOWER() ignores binary strings, and a conversion to UTF-8 fails on invalid characters. In Latin-1 it is quick,
+    // but also changes some bytes of other characters. So a match is confirmed with one pass for each letter.
     Sql contains_in_any_case(const Sql& bytes, std::string_view part) const override {
         const auto wanted = lower(part);
         Sql folded = bytes;
@@ -126,7 +127,12 @@ public:
                 folded =
                     "REPLACE(" + folded + ", " + literal(capital) + ", " + literal(small) + ")";
         }
-        return contains(folded, bytes_of(Sql::value(wanted)));
+        const Sql exact = bytes_of(Sql::value(wanted));
+        const auto roughly = [](const Sql& text) {
+            return "CAST(LOWER(CONVERT(" + text + " USING latin1)) AS binary)";
+        };
+        return "(" + contains(roughly(bytes), roughly(exact)) + " AND " + contains(folded, exact) +
+               ")";
     }
     Statement catalog_columns(const TableSpec& table) const override {
 

@@ -85,17 +85,19 @@ Statement select_check_constraints(db::Kind kind, const TableSpec& table) {
 std::optional<CheckedBound> bound_checked_by(std::string definitions, std::string_view column) {
     definitions = without_quote_marks(std::move(definitions));
     std::vector<std::string> words; // of the current constraint, without brackets
-    std::optional<int> depth;       // empty outside a constraint
+    bool is_in_constraint = false;
+    int depth = 0;
     for (const auto token : fragment_tokens(postgres_dialect(), definitions)) {
         const auto word = lower(token);
         if (word == "check") {
             words.clear();
+            is_in_constraint = true;
             depth = 0;
-        } else if (depth && word == "(") {
-            ++*depth;
-        } else if (depth && word == ")") {
-            if (--*depth > 0) continue;
-            depth.reset();
+        } else if (is_in_constraint && word == "(") {
+            ++depth;
+        } else if (is_in_constraint && word == ")") {
+            if (--depth > 0) continue;
+            is_in_constraint = false;
             if (auto bound = bound_in_constraint(words, lower(column))) return bound;
         } else if (!is_blank_token(word)) {
             words.push_back(word);

@@ -40,6 +40,15 @@ std::vector<Sql> end_time_tests(const JobView& view, JobState state, Timestamp e
 
 } // namespace
 
+const CatalogIndex* key_for_lists(const TableSql& t) {
+    if (!t.dialect.index_features().hints) return nullptr;
+    for (const auto& index : t.catalog.indexes) {
+        if (index.name == "PRIMARY" && index.columns == std::vector{t.table.column(Role::id)})
+            return &index;
+    }
+    return nullptr;
+}
+
 // IS TRUE keeps this a lookup by id.
 Sql where_in_bulk_batch(const TableSql& t, const Sql& condition, const CatalogIndex* key) {
     return where({in_bulk_batch(t, key), "(" + condition + ") IS TRUE"});
@@ -95,9 +104,10 @@ Statement deletion_page(
 
 BulkStatements delete_statements(
     const JobView& view, const JobFilter& filter, std::optional<Timestamp> ended_by) {
+    const auto* key = key_for_lists(view.t);
     auto statements = bulk_change(
         view.t, is_deletable(view, filter, ended_by),
-        {change_to(view.t, lifecycle::State::deleted)}, RowChange::removes_key);
+        {change_to(view.t, lifecycle::State::deleted, key)}, RowChange::removes_key, "NULL", key);
     statements.changes_queued_jobs = is_queued(filter.state.value_or(JobState::due));
     return statements;
 }

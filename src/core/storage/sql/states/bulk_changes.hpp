@@ -18,6 +18,10 @@ struct BulkStatements {
     bool changes_queued_jobs = false; // these may be running; see transition::ClaimGuard
 };
 
+// MySQL may scan a table for a list of ids, and wait for every lock in it. So it gets one statement per id, unless a
+// hint can force this index on it. Null on the other databases.
+[[nodiscard]] const CatalogIndex* key_for_lists(const TableSql& t);
+
 // Applies `changes`, which lack their WHERE clause, to the rows that meet `condition`. `destination` is the
 // second column of `check`. With `key`, MySQL gets a list of ids, and is forced to use that index.
 [[nodiscard]] BulkStatements bulk_change(

@@ -71,7 +71,10 @@ RowChange row_change(CancelEffect effect) noexcept {
 }
 
 Sql cancel_change(const TableSql& t, CancelEffect effect, const CatalogIndex* index) {
-    if (row_change(effect) == RowChange::removes_key) return "DELETE FROM " + t.name;
+    // Only MySQL's DELETE for several tables takes a hint.
+    if (row_change(effect) == RowChange::removes_key)
+        return index == nullptr ? "DELETE FROM " + t.name
+                                : "DELETE " + t.name + " FROM " + t.hinted(index);
     const Status status = effect == CancelEffect::mark_dead ? Status::dead : Status::done;
     // Only the workers know whether they run the keys in strict order, which needs NOT NULL.
     const bool may_block = t.table.keyed() && !t.table.fifo() && !t.nullable(Role::partition_key);
@@ -79,14 +82,14 @@ Sql cancel_change(const TableSql& t, CancelEffect effect, const CatalogIndex* in
            separated({set_finished(t, status, may_block), set_failure(t)}, ", ");
 }
 
-Sql redrive_update(const TableSql& t, bool moves) {
+Sql redrive_update(const TableSql& t, bool moves, const CatalogIndex* index) {
     std::vector<Sql> assignments;
     if (moves) assignments.push_back(t.equals(Role::queue, Parameter::destination));
     for (const auto& column : t.table.columns()) {
         const Sql value = redriven_value(t, column.role, moves);
         if (!value.empty()) assignments.push_back(t.equals(column.role, value));
     }
-    return "UPDATE " + t.name + " SET " + separated(assignments, ", ");
+    return "UPDATE " + t.hinted(index) + " SET " + separated(assignments, ", ");
 }
 
 Sql redrive_copy(const TableSql& from, const TableSql& to) {
@@ -105,19 +108,19 @@ Sql redrive_copy(const TableSql& from, const TableSql& to) {
            " FROM " + from.name;
 }
 
-Sql change_to(const TableSql& t, lifecycle::State state) {
+Sql change_to(const TableSql& t, lifecycle::State state, const CatalogIndex* index) {
     using enum lifecycle::State;
     switch (state) {
     case due:
-        return "UPDATE " + t.name + " SET " +
+        return "UPDATE " + t.hinted(index) + " SET " +
                t.equals(Role::due_at, t.time(Role::due_at, Parameter::due_at));
-    case waiting: return redrive_update(t, false); // the job has kept its wait mark
+    case waiting: return redrive_update(t, false, index); // the job has kept its wait mark
     case cancelled:
-    case expired: return cancel_change(t, cancel_effect(t.table));
+    case expired: return cancel_change(t, cancel_effect(t.table), index);
     case failed_by_dependency:
-        return cancel_change(t, CancelEffect::mark_dead) + ", " +
+        return cancel_change(t, CancelEffect::mark_dead, index) + ", " +
                t.equals(Role::due_at, due_time_value(t, lifecycle::failed_by_dependency_time));
-    case deleted: return cancel_change(t, CancelEffect::remove);
+    case deleted: return cancel_change(t, CancelEffect::remove, index);
     default: throw Error(ErrorCode::database, "internal error: only a worker stores this state");
     }
 }

@@ -22,19 +22,21 @@ enum class CancelEffect : std::uint8_t { mark_dead, mark_done, discard, remove }
 [[nodiscard]] bool supports_effect(const TableSpec& table, CancelEffect effect) noexcept;
 [[nodiscard]] RowChange row_change(CancelEffect effect) noexcept;
 
-// An UPDATE records Inputs::failure, and uses `index`.
+// An UPDATE records Inputs::failure. Here and below, MySQL is forced to use `index`.
 [[nodiscard]] Sql cancel_change(
     const TableSql& t, CancelEffect effect, const CatalogIndex* index = nullptr);
 
 // Makes a dead job due at Parameter::now and at attempt 1, or waiting if it has a wait mark. With
 // `moves`, its queue becomes Parameter::destination.
-[[nodiscard]] Sql redrive_update(const TableSql& t, bool moves);
+[[nodiscard]] Sql redrive_update(
+    const TableSql& t, bool moves, const CatalogIndex* index = nullptr);
 // The same as "INSERT INTO `to` SELECT .. FROM `from`", for a job in a dead-letter table.
 [[nodiscard]] Sql redrive_copy(const TableSql& from, const TableSql& to);
 
 // Puts a job that no worker holds into the state. `due` stores Parameter::due_at, and the states of
 // failed jobs record Inputs::failure. Only a claim or a settlement stores the states not named here:
 // due, waiting, cancelled, expired, failed_by_dependency and deleted.
-[[nodiscard]] Sql change_to(const TableSql& t, lifecycle::State state);
+[[nodiscard]] Sql change_to(
+    const TableSql& t, lifecycle::State state, const CatalogIndex* index = nullptr);
 
 } // namespace rowq::detail::sql

@@ -47,7 +47,9 @@ export class Job {
     /** @type {number} Counted from 1. */ attempt: number;
     /** @type {string | undefined} */ partitionKey: string | undefined;
     /** @type {string} A JSON object. */ headers: string;
-    /** @type {Buffer} */ payload: Buffer;
+    set payload(bytes: Buffer);
+    /** @returns {Buffer} */
+    get payload(): Buffer;
     /** Aborts when the job has to stop, or has ended. Once it has been read, a return after that gives up. */
     get signal(): AbortSignal;
     /** True once a shutdown has begun. The job may go on: `signal` aborts only after the grace period. */

@@ -105,6 +105,7 @@ export class Job {
     #worker;
     #stop;
     #isInCall = false;
+    /** @type {string | Buffer} Text, until the handler asks for bytes. */ #payload;
 
     /** @param {Worker} worker @param {any} message @param {Stop} stop */
     constructor(worker, message, stop) {
@@ -115,9 +116,19 @@ export class Job {
         /** @type {number} Counted from 1. */ this.attempt = message.attempt;
         /** @type {string | undefined} */ this.partitionKey = message.partition_key;
         /** @type {string} A JSON object. */ this.headers = message.headers;
-        /** @type {Buffer} */ this.payload = readBytes(message, "payload") ?? Buffer.alloc(0);
+        this.#payload = message.payload ?? readBytes(message, "payload") ?? "";
         this.#stop = stop;
         Object.defineProperty(this, "signal", OWN_SIGNAL);
+        Object.defineProperty(this, "payload", OWN_PAYLOAD);
+    }
+
+    /** @returns {Buffer} */
+    get payload() {
+        return typeof this.#payload === "string" ? (this.#payload = Buffer.from(this.#payload)) : this.#payload;
+    }
+
+    set payload(bytes) {
+        this.#payload = bytes;
     }
 
     /** Aborts when the job has to stop, or has ended. Once it has been read, a return after that gives up. */
@@ -132,7 +143,7 @@ export class Job {
 
     /** Parses the payload. */
     json() {
-        return JSON.parse(this.payload.toString());
+        return JSON.parse(this.#payload.toString());
     }
 
     /** Adds a line to this run's log in the history. @param {string} text */
@@ -304,8 +315,9 @@ export class Job {
     }
 }
 
-// Unlike the getter of the class, a job's own survives `{ ...job }`.
+// Unlike the getters of the class, a job's own survive `{ ...job }`.
 const OWN_SIGNAL = { ...Object.getOwnPropertyDescriptor(Job.prototype, "signal"), enumerable: true };
+const OWN_PAYLOAD = { ...Object.getOwnPropertyDescriptor(Job.prototype, "payload"), enumerable: true };
 const PLAIN_ACK = JSON.stringify({ type: "outcome", outcome: "ack", ready: true }) + "\n";
 
 /** @typedef {(job: Job) => any} Handler Returns the job's result: bytes, text, any other JSON, or nothing. */

@@ -17,6 +17,7 @@ class Rowq:
     """The C++ library."""
 
     root: Path
+    job_table = "rowq_jobs"
 
     def command(self, action, url, **settings):
         return [self.root / "build/benchmarks/bench/client", action, url, *words(settings)]
@@ -52,6 +53,12 @@ class Rowq:
         return ["env", f"PYTHONPATH={self.script('')}", self.root / "build/python/bench/bin" / name]
 
 
+class RowqWithoutHistory(Rowq):
+    def init(self, trial, **settings):
+        super().init(trial, **settings)
+        trial.run([*self.cli(trial.url), "history", "settings", "--disable"])
+
+
 class PlainLoop(Rowq):
     def work(self, trial, **settings):
         return trial.spawn([self.root / "build/benchmarks/bench/plain_loop", "work", trial.worker_url, *words(settings)])
@@ -71,9 +78,9 @@ class RowqInNode(Rowq):
 class RowqInPython(Rowq):
     threads: int = 1  # of each process
 
-    def work(self, trial, workers):
-        options = ["--workers", workers, "--threads", self.threads]
-        return trial.spawn([*self.python_program("rowq-worker"), "rowq_tasks", *options])
+    def work(self, trial, workers, steps=0, **_):
+        command = ["env", f"BENCH_STEPS={steps}", *self.python_program("rowq-worker"), "rowq_tasks"]
+        return trial.spawn([*command, "--workers", workers, "--threads", self.threads])
 
     def push(self, trial, **settings):
         return trial.spawn([*self.python_program("python"), "-m", "rowq_tasks", "push", trial.url, *words(settings)])
@@ -82,6 +89,7 @@ class RowqInPython(Rowq):
 @dataclass(frozen=True)
 class NodePeer(Rowq):
     name: str
+    job_table = "graphile_worker._private_jobs"  # only this peer is asked for it
 
     def command(self, action, url, **settings):
         return [self.node(), self.script("peers.mjs"), action, url, f"peer={self.name}", *words(settings)]
@@ -108,7 +116,7 @@ class Celery(Rowq):
         trial.wait_until(socket.exists)
         trial.url = f"redis+socket://{socket}"
 
-    def work(self, trial, workers):
+    def work(self, trial, workers, **_):
         options = ["--concurrency", workers, "--without-gossip", "--without-mingle", "--without-heartbeat"]
         return trial.spawn([*self.python_program("celery"), "--app", "celery_tasks", "worker", *options])
 

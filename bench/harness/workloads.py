@@ -1,4 +1,6 @@
-"""The two shapes of a measurement: a fleet under a load, and one process at its peak."""
+"""The shapes of a measurement: a fleet under a load, and one process at its peak."""
+
+import time
 
 from .trial import Trial
 
@@ -83,3 +85,17 @@ def peak_of(system, server="postgres", delay_ms=0, **settings):
         system.work(trial, **{"workers": WORKERS} | settings)
 
     return Peak(start, server)
+
+
+def whole_backlog(system, jobs, **settings):
+    """For large payloads, of which a system may load thousands before it runs one, or deletes one. So this measures
+    from when the workers are ready until the table is empty."""
+    with Trial() as trial:
+        system.init(trial)
+        system.fill(trial, jobs=jobs, **settings)
+        session = trial.database.session()
+        session.ask("CHECKPOINT")
+        system.work(trial, workers=WORKERS, **settings)
+        trial.wait_for_jobs()
+        trial.wait_until(lambda: not session.ask(f"SELECT 1 FROM {system.job_table} LIMIT 1"))
+        return {"jobs_per_second": jobs / (time.time() - trial.notes()[0].time)}

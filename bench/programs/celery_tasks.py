@@ -11,12 +11,12 @@ app.conf.worker_prefetch_multiplier = 64  # for short tasks
 
 
 @app.task(name="work")
-def work(pushed):
+def work(pushed, text):
     count_jobs()
 
 
 if __name__ == "__main__":
     produce(
-        lambda: work.delay(time.time()),
-        lambda jobs: celery.group(work.s(time.time()) for _ in range(jobs)).delay(),
+        lambda text: work.delay(time.time(), text),
+        lambda text, jobs: celery.group(work.s(time.time(), text) for _ in range(jobs)).delay(),
     )

@@ -82,15 +82,16 @@ public:
           queues_(settings.number("queues", 1)),
           keys_(settings.number("keys", 1'000)),
           key_(settings.text("key")),
+          padding_(padding(settings.number("bytes"))),
           broker_(settings.url),
           publisher_(broker_, standard_table(table_options(settings)), queue_name(0)) {}
 
-    void push_one() { publisher_.push(new_payload(), next_options()); }
+    void push_one() { publisher_.push(new_payload(padding_), next_options()); }
 
     // The jobs share their options.
     void push_many(int count) {
         publisher_.push_many(
-            std::vector(static_cast<std::size_t>(count), new_payload()), next_options());
+            std::vector(static_cast<std::size_t>(count), new_payload(padding_)), next_options());
     }
 
 private:
@@ -108,14 +109,14 @@ private:
     const Settings& settings_;
     const std::string feature_;
     const int queues_, keys_;
-    const std::string key_;
+    const std::string key_, padding_;
     std::atomic<long> pushes_ = 0;
     Broker broker_;
     const Publisher<std::string> publisher_;
 };
 
 void fill(const Settings& settings) {
-    constexpr int batch = 5'000;
+    const int batch = std::min(5'000, 10'000'000 / settings.number("bytes", 1));
     Producer producer(settings);
     for (int left = settings.number("jobs"); left > 0; left -= batch)
         producer.push_many(std::min(left, batch));

@@ -110,7 +110,8 @@ const actions = {
     },
     async fill() {
         const { pushMany } = await peer.producer();
-        for (let left = settings.jobs; left > 0; left -= 5000) await pushMany(queues[0], payloads(Math.min(left, 5000)));
+        const batch = Math.min(5000, Math.floor(1e7 / (settings.bytes ?? 1)));
+        for (let left = settings.jobs; left > 0; left -= batch) await pushMany(queues[0], payloads(Math.min(left, batch)));
     },
     async arrive() {
         const { pushOne } = await peer.producer();

@@ -70,7 +70,19 @@ inline void count_jobs(long jobs = 1) {
     if (const long count = unnoted.exchange(0)) write_note(fmt::format("{:.6f} {}\n", now, count));
 }
 
-inline std::string new_payload() { return fmt::format(R"({{"pushed": {:.6f}}})", wall_time()); }
+// A member for the payloads, with `bytes` of text that a database cannot compress.
+inline std::string padding(int bytes) {
+    constexpr std::string_view letters =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    std::mt19937 random(std::random_device{}());
+    std::string text;
+    while (std::ssize(text) < bytes) text += letters[random() % letters.size()];
+    return bytes == 0 ? "" : fmt::format(R"(, "text": "{}")", text);
+}
+
+inline std::string new_payload(std::string_view padding) {
+    return fmt::format(R"({{"pushed": {:.6f}{}}})", wall_time(), padding);
+}
 
 // The handler. Unless `mean_ms` is 0, it notes the job's wait, and sleeps for 0.5 to 1.5 times that mean.
 inline void handle(std::string_view payload, int mean_ms, bool notes_wait = true) {

@@ -1,5 +1,6 @@
 // What the Node.js programs of the benchmarks share: their settings, and the notes by which the harness
 // counts their jobs. bench/README.md describes both.
+import { randomBytes } from "node:crypto";
 import { openSync, writeSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -12,7 +13,8 @@ const notes = process.env.BENCH_NOTES ? openSync(process.env.BENCH_NOTES, "a") :
 const wallTime = () => (performance.timeOrigin + performance.now()) / 1000;
 
 export const noteReady = () => writeSync(notes, `${wallTime()} 0\n`);
-export const newPayload = () => ({ pushed: wallTime() });
+const text = settings.bytes && randomBytes(Math.ceil(0.75 * settings.bytes)).toString("base64");
+export const newPayload = () => ({ pushed: wallTime(), text });
 
 let unnoted = 0, notedAt = 0;
 

@@ -1,5 +1,6 @@
 """What the Python programs of the benchmarks share; bench/README.md describes their settings and notes."""
 
+import base64
 import os
 import sys
 import time
@@ -18,12 +19,13 @@ def count_jobs(jobs=1):
 
 
 def produce(push_one, push_many):
-    """Carries out the action `fill` or `push`. `push_many` takes the number of jobs."""
+    """Carries out the action `fill` or `push`. Both take a text, and `push_many` also the number of jobs."""
     action, _url, *words = sys.argv[1:]
     settings = dict(word.split("=") for word in words)
+    text = base64.b64encode(os.urandom(int(settings.get("bytes", 0)) * 3 // 4)).decode()
     if action == "fill":
-        push_many(int(settings["jobs"]))
+        push_many(text, int(settings["jobs"]))
     while action == "push":
         batch = int(settings["batch"])
-        push_one() if batch == 1 else push_many(batch)
+        push_one(text) if batch == 1 else push_many(text, batch)
         count_jobs(batch)

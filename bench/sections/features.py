@@ -2,7 +2,7 @@ import functools
 
 from harness.drawing import table
 from harness.samples import Case, cpu_ms_per_job
-from harness.systems import Rowq
+from harness.systems import Rowq, RowqWithoutHistory
 from harness.workloads import Fleet
 
 QUESTION = "What does a feature cost?"
@@ -20,16 +20,14 @@ FEATURES = {
 }
 
 
-def run(system, feature, seconds):
-    with Fleet(system, feature=feature) as fleet:
-        if feature == "no_history":
-            fleet.run([*system.cli(fleet.url), "history", "settings", "--disable"])
+def run(root, feature, seconds):
+    with Fleet((RowqWithoutHistory if feature == "no_history" else Rowq)(root), feature=feature) as fleet:
         fleet.start()
         return {LOAD: fleet.under_arrivals(200, 4, seconds)}
 
 
 def cases(root, seconds):
-    return [Case(name, functools.partial(run, Rowq(root), feature, seconds)) for name, feature in FEATURES.items()]
+    return [Case(name, functools.partial(run, root, feature, seconds)) for name, feature in FEATURES.items()]
 
 
 def text(samples):

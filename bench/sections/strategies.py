@@ -3,7 +3,7 @@ import functools
 from harness.databases import SERVER_NAMES
 from harness.drawing import table
 from harness.samples import Case
-from harness.systems import Rowq
+from harness.systems import Rowq, RowqWithoutHistory
 from harness.workloads import WORKERS, Peak, peak_of
 
 QUESTION = "Which claim strategy, and which database?"
@@ -31,7 +31,7 @@ def cases(root, seconds):
         short_jobs = {"workers": SHORT_JOB_WORKERS, "handler_ms": SHORT_JOB_MS, "delay_ms": 2 * (server != "sqlite")}
         for system, load, peak in (
             ("rowq", "20 ms", peak_of(Rowq(root), server, claim=claim, **short_jobs)),
-            ("rowq", "peak", peak_of(Rowq(root), server, claim=claim)),
+            ("rowq", "peak", peak_of(RowqWithoutHistory(root), server, claim=claim)),
             ("baseline loop", "peak", baseline(root, server, claim)),
         ):
             measure = functools.partial(run, f"{server}, {claim}, {load}", peak, seconds)
@@ -53,9 +53,9 @@ def text(samples):
     return f"""\
 In the first column, one process has {SHORT_JOB_WORKERS} workers whose handler sleeps for {SHORT_JOB_MS} ms, and the
 server is 2 ms away. Without any overhead, it would run {SHORT_JOB_WORKERS * 1000 // SHORT_JOB_MS:,} jobs/s. For the
-peak, it has 8 workers and an empty handler, beside the server. SQLite runs inside the process.
+peak, it has 8 workers, an empty handler and no history, beside the server. SQLite runs inside the process.
 
-A [baseline loop](baselines/baselines.hpp) is the same strategy without rowq, on a narrower table and without a history.
+A [baseline loop](baselines/baselines.hpp) is the same strategy without rowq, on a narrower table.
 These figures have three rounds.
 
 {table(headings, [row(*cell) for cell in CELLS], text_columns=2)}"""

@@ -102,7 +102,7 @@ public:
         return *this;
     }
     /// Takes the workers from a pool that other subscriptions of this broker share, by priority or
-    /// by weight. Queues with a backlog take turns at prefetching a few jobs.
+    /// by weight. Queues with a backlog take turns at prefetching a few jobs, or 2 ms of work.
     ///
     /// A running handler is never preempted. A delivery that a handler keeps does not occupy a
     /// worker. See docs/guides/fairness.md.

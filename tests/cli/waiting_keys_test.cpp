@@ -1,7 +1,6 @@
 // What 20,000 partition keys that wait cost the others, and that no event is overlooked among them.
 #include "cli/program_fixture.hpp"
-#include "support/private_server.hpp"
-#include "support/sqlite_steps.hpp"
+#include "support/server_reads.hpp"
 
 #include <rowq/standard_table.hpp>
 
@@ -16,19 +15,13 @@ namespace rowq::test { namespace {
 using namespace std::chrono_literals;
 using SteadyTime = std::chrono::steady_clock::time_point;
 
-// MySQL counts reads only for a session or for the whole server. The server must outlive the test's database.
-struct CountingServer {
-    std::optional<PrivateServer> server;
-    SqliteSteps steps;
-};
-
-class WaitingKeys : CountingServer, public CliTest {
+class WaitingKeys : ServerReads, public CliTest {
 protected:
     static constexpr int keys_per_state = 5'000, max_idle_reads = 2'000;
 
     void SetUp() override {
         ROWQ_SKIP_IF(missing(GetParam().server));
-        if (of(GetParam().server, false, false, true)) server.emplace(GetParam().server);
+        count_reads_of(GetParam().server);
         CliTest::SetUp();
     }
 
@@ -77,7 +70,7 @@ protected:
         const std::size_t seconds = database().postgres() ? 11 : 4;
         std::deque<long long> samples;
         const auto is_quiet = [&] {
-            samples.push_back(reads());
+            samples.push_back(reads(session()));
             if (samples.size() <= seconds) return false;
             idle_reads = (samples.back() - samples.front()) / static_cast<long long>(seconds);
             samples.pop_front();
@@ -90,7 +83,7 @@ protected:
     // have read anyway meanwhile does not count, because that depends on the machine's speed.
     [[nodiscard]] long long reads_per_job(const std::string& prefix) {
         constexpr int jobs = 300;
-        const auto before = reads();
+        const auto before = reads(session());
         const auto began = std::chrono::steady_clock::now();
         for (int i = 0; i < jobs; ++i) {
             const auto name = prefix + std::to_string(i);
@@ -100,7 +93,7 @@ protected:
         const auto anyway = idle_reads * ((std::chrono::steady_clock::now() - began) / 1ms) / 1'000;
         worker_.reset();
         if (database().postgres()) end_other_sessions();
-        return (reads() - before - anyway) / jobs;
+        return (reads(session()) - before - anyway) / jobs;
     }
 
     void expect_no_harm(const std::optional<Ordering>& order) {
@@ -190,8 +183,8 @@ private:
         session().run(
             "INSERT INTO t (partition_key, payload, " + column +
             ") WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 99) SELECT " +
-            (server ? "CONCAT(" + prefix + ", a.i * 100 + b.i)"
-                    : prefix + " || (a.i * 100 + b.i)") +
+            (of(GetParam().server, false, false, true) ? "CONCAT(" + prefix + ", a.i * 100 + b.i)"
+                                                       : prefix + " || (a.i * 100 + b.i)") +
             ", " + literal(state) + ", " + value + " FROM n a, n b WHERE a.i * 100 + b.i < " +
             std::to_string(keys_per_state));
     }
@@ -207,22 +200,6 @@ private:
     }
     [[nodiscard]] bool eventually_starts(const std::string& name) {
         return eventually([&] { return start_of(name).has_value(); });
-    }
-
-    // The index entries and rows that all sessions have read. SQLite counts only the steps of its programs, of
-    // which a row of these statements takes about twenty.
-    [[nodiscard]] long long reads() {
-        if (GetParam().server == Server::sqlite) return SqliteSteps::count() / 20;
-        if (database().postgres())
-            return session().number(
-                "SELECT (SELECT sum(seq_tup_read + coalesce(idx_tup_fetch, 0)) FROM pg_stat_user_tables) + "
-                "(SELECT sum(idx_tup_read) FROM pg_stat_user_indexes)");
-        long long sum = 0;
-        for (
-            const auto& row : session().rows(
-                "SHOW GLOBAL STATUS WHERE variable_name LIKE 'Handler_read%' OR variable_name = 'Handler_icp_attempts'"))
-            sum += std::stoll(row.at(1));
-        return sum;
     }
 
     // A session reports its reads as it ends.

@@ -216,6 +216,7 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "key",
         "partition keys",
         "held groups",
+        "priorities",
         "excluded ids",
         "skipped ids",
         "cursor priority",

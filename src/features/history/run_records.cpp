@@ -4,6 +4,7 @@
 #include "core/foundation/base/value_conversions.hpp"
 #include "features/control/heartbeat.hpp"
 
+#include <array>
 #include <set>
 
 namespace rowq::detail::history {
@@ -64,6 +65,19 @@ void name_crashed_worker(RunRecord& crash, std::span<const WorkerInfo> workers, 
 
 const Record& record_of(const Job& job) { return static_cast<const Record&>(*job.record); }
 
+// After a crash of many jobs, most have no record. One query then saves each of those its own.
+std::vector<bool> may_have_records(
+    const Recorder& recorder, std::span<const sql::HistoryRange> of_jobs) {
+    constexpr std::size_t worth_a_round_trip = 8;
+    std::vector<bool> found(of_jobs.size(), true);
+    if (of_jobs.size() < worth_a_round_trip) return found;
+    const auto rows = recorder.read(std::array{recorder.statements().select_recorded_ids(of_jobs)});
+    std::set<std::string> recorded;
+    for (const auto& id : rows.front().values) recorded.insert(as_text(id).value_or(""));
+    for (std::size_t i = 0; i < of_jobs.size(); ++i) found[i] = recorded.contains(of_jobs[i].value);
+    return found;
+}
+
 claim::Records find_crashes(
     Recorder& recorder, const claim::Queue& queue, std::span<Job* const> jobs) {
     constexpr std::size_t records_per_job = 20;
@@ -71,11 +85,15 @@ claim::Records find_crashes(
     const auto needs_row = [&](const Job& job) {
         return !job.content.lease_expired && job.attempt() == 2 && queue.table.records_failures();
     };
+    std::vector<sql::HistoryRange> ranges;
+    for (const Job* job : jobs)
+        ranges.push_back(sql::records_of_job(job->id(), record_of(*job).run.incarnation));
+    const auto has_records = may_have_records(recorder, ranges);
     std::vector<sql::Statement> queries;
-    for (const Job* job : jobs) {
-        queries.push_back(recorder.statements().select(
-            sql::records_of_job(job->id(), record_of(*job).run.incarnation), {}, records_per_job,
-            false));
+    for (std::size_t i = 0; i < jobs.size(); ++i) {
+        const Job* job = jobs[i];
+        if (has_records[i])
+            queries.push_back(recorder.statements().select(ranges[i], {}, records_per_job, false));
         if (needs_row(*job))
             queries.push_back(
                 sql::select_if_never_failed({queue.dialect, queue.table, catalog}, job->id()));
@@ -84,8 +102,10 @@ claim::Records find_crashes(
     const auto* result = results.begin();
     std::vector<WorkerInfo> workers;
     claim::Records crashes;
-    for (Job* job : jobs) {
-        const auto earlier = sql::HistorySql::read(*result++);
+    for (std::size_t i = 0; i < jobs.size(); ++i) {
+        Job* job = jobs[i];
+        const auto earlier =
+            has_records[i] ? sql::HistorySql::read(*result++) : std::vector<sql::StoredRun>();
         const bool never_failed = needs_row(*job) && (result++)->rows() > 0;
         const bool is_unrecorded = has_unrecorded_crash(job->content, earlier, never_failed);
         if (const auto count = count_crashes(job->content, earlier, is_unrecorded))

@@ -38,7 +38,7 @@ bool Planner::set_limits(const Limits& limits) {
     book_.set_limits(limits.all);
     limits_ = limits.any() ? std::make_shared<const Limits>(limits) : nullptr;
     throttled_.clear();
-    reached_until_ = slots_reached_until_ = {};
+    rate_reached_until_ = slots_reached_until_ = {};
     wake();
     ++version_;
     return true;
@@ -70,7 +70,8 @@ Restrictions Planner::restrictions(Time now) const {
     }
     restrictions.max_wait = wait;
     restrictions.settles_at_once = now < slots_reached_until_;
-    if (now < reached_until_ || wait.count() == 0) restrictions.prefetch = Prefetch::none;
+    if (restrictions.settles_at_once) restrictions.prefetch = Prefetch::brief;
+    if (now < rate_reached_until_ || wait.count() == 0) restrictions.prefetch = Prefetch::none;
     // Each rejected job costs a release. Doubling bounds those at two for each job that starts.
     if (config_.may_overclaim && (config_.reads_every_queue || limit_per_key(limits_) != nullptr))
         restrictions.max_claim = std::max<std::size_t>(2 * last_admitted_, 1);
@@ -296,8 +297,7 @@ void Planner::wait_for_limit(const ClaimPlan& plan, Admitted& result, Time now) 
 }
 
 void Planner::mark_reached(bool for_slot, Time now) noexcept {
-    reached_until_ = now + recheck_interval;
-    if (for_slot) slots_reached_until_ = reached_until_;
+    (for_slot ? slots_reached_until_ : rate_reached_until_) = now + recheck_interval;
 }
 
 void Planner::adopt(const Content& job, const LimitBook::Job& signal) {

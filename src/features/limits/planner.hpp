@@ -179,7 +179,7 @@ private:
 
     LimitBook book_{config_.lease};
     std::map<std::string, Throttle, std::less<>> throttled_;
-    Time reached_until_{};       // of any limit
+    Time rate_reached_until_{};
     Time slots_reached_until_{}; // of a concurrency limit
     Time jobs_due_until_{};
     std::size_t last_admitted_ = 0; // jobs of the last claim

@@ -115,7 +115,6 @@ void Feature::extend(consume::SubscriptionConfig& config, const sql::Catalog& ca
                                    policies = &config.policies](const Content& job) {
         return !traces.show_journal_of(job) && policies->of(job).takes_delivery;
     };
-    if (config.table.strategy() == ClaimStrategy::lease) return;
     config.earlier_run_query = [store](const Id& job) -> std::optional<claim::Effect> {
         if (!store->is_open() || !store->supports_steps()) return std::nullopt;
         try {

@@ -167,7 +167,7 @@ ROWQ_CASES(VanishedWorker, cases_where([](const Case& c) {
            }));
 
 TEST_P(VanishedWorker, loses_a_job_that_it_was_claiming) {
-    start_worker({{"fifo", "all"}}); // takes several round trips on PostgreSQL too
+    start_worker({{"fifo", "all"}, {"batch", "2"}}); // several round trips on PostgreSQL too
     vanish_once_the_row_is_locked();
     add({.id = 1});
     expect_another_worker_to_finish_the_job();

@@ -31,7 +31,7 @@ struct FleetLoad {
 
     double jobs_per_second = 0; // that arrive at random times; 0: an endless backlog
     std::size_t keys = 25;
-    Milliseconds job_time{200}; // varies by half
+    std::chrono::microseconds job_time{200'000}; // varies by half
     Milliseconds commit_time{1};
     bool has_faults = false;        // processes are killed, claims fail, and replies are lost
     std::size_t long_job_every = 0; // these jobs take `long_job_time`

@@ -63,6 +63,17 @@ void simulate_random_fleets(std::uint32_t seeds) {
 
 TEST(FleetSimulation, keeps_its_invariants_in_100_fleets) { simulate_random_fleets(100); }
 
+// Their turns are longer than those of other pools.
+TEST(FleetSimulation, keeps_its_invariants_in_pools_of_brief_jobs) {
+    for (std::uint32_t seed = 1; seed <= 1'000; ++seed) {
+        auto load = random_fleet_load(seed);
+        if (!load.shares_pool || load.queues == 1 || load.jobs_per_second == 0) continue;
+        load.job_time = 200us;
+        load.burst *= 4;
+        ASSERT_NO_THROW(static_cast<void>(simulate_fleet(load))) << "seed " << seed;
+    }
+}
+
 TEST(FleetSimulation, keeps_its_invariants_in_1000_fleets) { simulate_random_fleets(1'000); }
 
 TEST(FleetSimulation, gives_the_same_trace_for_the_same_seed) {

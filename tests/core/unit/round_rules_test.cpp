@@ -60,18 +60,18 @@ TEST_F(Rounds, do_not_leave_short_jobs_to_the_next_poll_beside_long_ones) {
     EXPECT_TRUE(one.wants_claim());
 }
 
-TEST_F(Rounds, prefetch_one_pace_of_a_backlog_and_start_when_a_quarter_is_left) {
+TEST_F(Rounds, claim_one_pace_of_a_backlog_when_a_quarter_is_left) {
     one.fill();
     start_all();
     for (int i = 0; i < 5; ++i) finish_one();
     one.fill();
     start_all();
-    EXPECT_EQ(one.fill(), 8U);
-    for (int i = 0; i < 6; ++i) {
+    EXPECT_EQ(one.fill(), 11U);
+    for (int i = 0; i < 9; ++i) {
         EXPECT_FALSE(one.wants_claim()) << i;
         finish_one();
     }
-    EXPECT_EQ(one.begin_claim().limit, 6U);
+    EXPECT_EQ(one.begin_claim().limit, 9U);
 }
 
 TEST_F(Rounds, prefetch_nothing_if_jobs_are_slow) {
@@ -108,6 +108,37 @@ TEST_F(Rounds, prefetch_two_jobs_for_each_other_worker_under_a_gate) {
     one.intake.restrict({.prefetch = admission::Restrictions::Prefetch::minimal});
     one.open_prefetch();
     EXPECT_EQ(rules.prefetch(), 14U);
+}
+
+TEST_F(Rounds, prefetch_only_jobs_that_start_at_once_under_a_reached_limit) {
+    one.run_time = 1ms;
+    one.open_prefetch();
+    one.intake.restrict({.prefetch = admission::Restrictions::Prefetch::brief});
+    EXPECT_EQ(rules.prefetch(), 16U);
+}
+
+TEST_F(Rounds, of_a_pool_take_long_turns_only_if_all_its_jobs_are_brief) {
+    one.run_time = 20us;
+    test::DrivenIntake other{now, budget, {.workers = 8}};
+    const auto jobs_and_largest_claim = [&](std::chrono::microseconds run_time) {
+        other.run_time = run_time;
+        std::size_t own = 0, all = 0, largest = 0;
+        while (all < 100'000) {
+            for (auto* member : {&one, &other}) {
+                const std::size_t jobs = member->wants_claim() ? member->fill() : 0;
+                if (member->can_start()) member->finish(member->start());
+                all += jobs;
+                if (member == &one) own += jobs, largest = std::max(largest, jobs);
+            }
+        }
+        return std::pair(static_cast<double>(own), largest);
+    };
+    const auto beside_slow_jobs = jobs_and_largest_claim(100ms);
+    EXPECT_NEAR(beside_slow_jobs.first, 50'000, 1'000);
+    EXPECT_LE(beside_slow_jobs.second, 24U);
+    const auto beside_brief_jobs = jobs_and_largest_claim(40us);
+    EXPECT_NEAR(beside_brief_jobs.first, 50'000, 1'000);
+    EXPECT_GT(beside_brief_jobs.second, 200U);
 }
 
 TEST_F(Rounds, let_an_ack_wait_only_if_another_round_is_likely) {

@@ -383,7 +383,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit
+-- claim: ?1 queue, ?2 priorities, ?3 now, ?4 excluded ids, ?5 suspects above, ?6 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -392,15 +392,16 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND
-    NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) HAVING
-    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) AS rowq_due
-    WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` =
-    rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
-    `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
-    (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN
-    3 AND 25)) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id,
-    @rowq_lock;
+    AND (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?4...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 25)) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`,
+    `id` LIMIT ?6) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1
+    FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '')
+    AS binary) = rowq_key AND `queue` = ?1 AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
+    COALESCE(`id` NOT IN (?4...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?5 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -412,7 +413,7 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, 
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id AND ROW_COUNT() = 1;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> seen
+-- claim: ?1 queue, ?2 priorities, ?3 now, ?4 excluded ids, ?5 suspects above, ?6 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -421,17 +422,20 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND
-    NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) HAVING
-    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) THEN ?5 ELSE
-    EXISTS (SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2
-    AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`,
-    1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25))) END;
+    AND (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?4...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 25)) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`,
+    `id` LIMIT ?6) THEN ?6 ELSE EXISTS (SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` =
+    ?1 AND (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?4...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 25))) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 suspects above, ?8 limit
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 priorities, ?6 now, ?7 excluded ids, ?8 suspects above, ?9 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -441,15 +445,16 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
     ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
-    = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?6...), true)
-    AND NOT (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25))
-    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?8) AS
-    rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
-    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
-    rowq_key AND `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id`
-    NOT IN (?6...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0
-    BETWEEN 3 AND 25)) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
-    @rowq_id, @rowq_lock;
+    = ?4 AND (`priority` IN (?5...) AND `retry_after` <= ?6 OR `priority` NOT IN (?5...) OR
+    COALESCE(?5...) IS NULL) AND `retry_after` <= ?6 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?7...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?8 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 25)) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`,
+    `id` LIMIT ?9) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1
+    FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '')
+    AS binary) = rowq_key AND `queue` = ?4 AND `retry_after` <= ?6 AND `processed_at` IS NULL AND
+    COALESCE(`id` NOT IN (?7...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?8 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -461,7 +466,7 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, 
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id AND ROW_COUNT() = 1;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 suspects above, ?8 limit -> seen
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 priorities, ?6 now, ?7 excluded ids, ?8 suspects above, ?9 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -471,18 +476,21 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
     ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
-    = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?6...), true)
-    AND NOT (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25))
-    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?8) THEN
-    ?8 ELSE EXISTS (SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority`
-    = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND
-    `retry_after` <= ?5 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?6...), true) AND NOT
-    (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25))) END;
+    = ?4 AND (`priority` IN (?5...) AND `retry_after` <= ?6 OR `priority` NOT IN (?5...) OR
+    COALESCE(?5...) IS NULL) AND `retry_after` <= ?6 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?7...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?8 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 25)) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`,
+    `id` LIMIT ?9) THEN ?9 ELSE EXISTS (SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority`
+    > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND
+    `queue` = ?4 AND (`priority` IN (?5...) AND `retry_after` <= ?6 OR `priority` NOT IN (?5...) OR
+    COALESCE(?5...) IS NULL) AND `retry_after` <= ?6 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?7...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?8 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 25))) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit
+-- claim: ?1 queue, ?2 priorities, ?3 now, ?4 excluded ids, ?5 suspects above, ?6 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -491,15 +499,16 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND
-    NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) HAVING
-    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) AS rowq_due
-    WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` =
-    rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
-    `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
-    (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN
-    3 AND 25)) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id,
-    @rowq_lock;
+    AND (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?4...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 25)) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`,
+    `id` LIMIT ?6) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1
+    FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '')
+    AS binary) = rowq_key AND `queue` = ?1 AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
+    COALESCE(`id` NOT IN (?4...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?5 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim -> lock, id, attempt, due time, headers, job priority, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
@@ -528,16 +537,23 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
+-- polling for due jobs: ?1 ids, ?2 priorities, ?3 now, ?4 excluded ids, ?5 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) LIMIT
-    ?4;
+    AND (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?4...), true) LIMIT ?5;
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 priorities, ?3 now, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND NOT
-    (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) ORDER BY
-    `priority`, `retry_after`, `id` LIMIT ?5;
+    (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR COALESCE(?2...)
+    IS NULL) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?4...),
+    true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND
+    25)) ORDER BY `priority`, `retry_after`, `id` LIMIT ?6;
+
+-- finding crowded priorities: ?1 ids, ?2 priorities
+SELECT rowq_priority FROM (SELECT `priority` AS rowq_priority FROM `jobs` FORCE INDEX (`claim`)
+    WHERE `queue` IN (?1...) AND `processed_at` IS NULL AND (`priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) LIMIT 1000) AS rowq_sample GROUP BY rowq_priority HAVING count(*) >= 20;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
@@ -616,7 +632,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit
+-- claim: ?1 queue, ?2 priorities, ?3 now, ?4 excluded ids, ?5 suspects above, ?6 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -625,60 +641,14 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1)
-    + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING
-    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) AS rowq_due
-    WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` =
-    rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
-    `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT
-    (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR
-    UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
-
--- claim
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
-    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
-
--- claim -> lock, id, attempt, due time, partition key, job priority, payload, priority, retry_after
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
-    CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
-    rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
-
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> seen
-SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
-    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
-    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
-    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1)
-    + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING
-    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) THEN ?5 ELSE
-    EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN
-    (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN
-    3 AND 2147483647))) END;
-
--- claim
-SET @rowq_id = NULL;
-
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 suspects above, ?8 limit
-SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
-    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
-    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
-    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
-    ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
-    = ?4 AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) AND NOT
-    (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
-    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?8) AS
+    AND (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?6) AS
     rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
     `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
-    rowq_key AND `queue` = ?4 AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) AND
-    NOT (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    rowq_key AND `queue` = ?1 AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) AND
+    NOT (COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
     FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
@@ -690,7 +660,57 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, 
     CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
     rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 excluded ids, ?7 suspects above, ?8 limit -> seen
+-- claim: ?1 queue, ?2 priorities, ?3 now, ?4 excluded ids, ?5 suspects above, ?6 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
+    AND (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?6) THEN
+    ?6 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND (`priority` IN (?2...) AND
+    `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR COALESCE(?2...) IS NULL) AND `retry_after`
+    <= ?3 AND COALESCE(`id` NOT IN (?4...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?5 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 priorities, ?6 now, ?7 excluded ids, ?8 suspects above, ?9 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
+    ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
+    = ?4 AND (`priority` IN (?5...) AND `retry_after` <= ?6 OR `priority` NOT IN (?5...) OR
+    COALESCE(?5...) IS NULL) AND `retry_after` <= ?6 AND COALESCE(`id` NOT IN (?7...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?8 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?9) AS
+    rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
+    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
+    rowq_key AND `queue` = ?4 AND `retry_after` <= ?6 AND COALESCE(`id` NOT IN (?7...), true) AND
+    NOT (COALESCE(`attempt`, 1) + 0 > ?8 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- claim
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
+
+-- claim -> lock, id, attempt, due time, partition key, job priority, payload, priority, retry_after
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
+    CAST(`account` AS char), `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS
+    rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 priorities, ?6 now, ?7 excluded ids, ?8 suspects above, ?9 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -700,18 +720,20 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
     ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue`
-    = ?4 AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) AND NOT
-    (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
-    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?8) THEN
-    ?8 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE (`priority` > ?1 OR `priority` = ?1 AND
-    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <=
-    ?5 AND COALESCE(`id` NOT IN (?6...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?7 AND
-    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
+    = ?4 AND (`priority` IN (?5...) AND `retry_after` <= ?6 OR `priority` NOT IN (?5...) OR
+    COALESCE(?5...) IS NULL) AND `retry_after` <= ?6 AND COALESCE(`id` NOT IN (?7...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?8 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?9) THEN
+    ?9 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE (`priority` > ?1 OR `priority` = ?1 AND
+    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND (`priority` IN
+    (?5...) AND `retry_after` <= ?6 OR `priority` NOT IN (?5...) OR COALESCE(?5...) IS NULL) AND
+    `retry_after` <= ?6 AND COALESCE(`id` NOT IN (?7...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?8 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit
+-- claim: ?1 queue, ?2 priorities, ?3 now, ?4 excluded ids, ?5 suspects above, ?6 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -720,14 +742,15 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1)
-    + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING
-    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) AS rowq_due
-    WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` =
-    rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
-    `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT
-    (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR
-    UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+    AND (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?6) AS
+    rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
+    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
+    rowq_key AND `queue` = ?1 AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) AND
+    NOT (COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim -> lock, id, attempt, due time, partition key, job priority, payload, priority, retry_after
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
@@ -756,15 +779,22 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
-SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND COALESCE(`id` NOT IN (?3...), true) LIMIT ?4;
+-- polling for due jobs: ?1 ids, ?2 priorities, ?3 now, ?4 excluded ids, ?5 limit -> seen
+SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`priority` IN
+    (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR COALESCE(?2...) IS NULL) AND
+    `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) LIMIT ?5;
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 priorities, ?3 now, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0
-    > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY `priority`,
-    `retry_after`, `id` LIMIT ?5;
+    (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR COALESCE(?2...)
+    IS NULL) AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY `priority`, `retry_after`, `id` LIMIT ?6;
+
+-- finding crowded priorities: ?1 ids, ?2 priorities
+SELECT rowq_priority FROM (SELECT `priority` AS rowq_priority FROM `jobs` FORCE INDEX (`claim`)
+    WHERE `queue` IN (?1...) AND (`priority` NOT IN (?2...) OR COALESCE(?2...) IS NULL) LIMIT 1000)
+    AS rowq_sample GROUP BY rowq_priority HAVING count(*) >= 20;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -794,7 +824,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 now, ?2 excluded ids, ?3 suspects above, ?4 limit
+-- claim: ?1 priorities, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -802,14 +832,15 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after`
-    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?3 AND
-    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock) IS NULL
-    ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority`
+    IN (?1...) AND `retry_after` <= ?2 OR `priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) AND
+    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) AS rowq_due WHERE CASE WHEN
     GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
     CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
-    `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`, 1) + 0
-    > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR UPDATE SKIP LOCKED), NOT
+    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
@@ -821,7 +852,7 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, 
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
 
--- claim: ?1 now, ?2 excluded ids, ?3 suspects above, ?4 limit -> seen
+-- claim: ?1 priorities, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -829,17 +860,19 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after`
-    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?3 AND
-    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock) IS NULL
-    ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) THEN ?4 ELSE EXISTS (SELECT 1 FROM `jobs`
-    WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`,
-    1) + 0 > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority`
+    IN (?1...) AND `retry_after` <= ?2 OR `priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) AND
+    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) THEN ?5 ELSE EXISTS (SELECT 1 FROM
+    `jobs` WHERE (`priority` IN (?1...) AND `retry_after` <= ?2 OR `priority` NOT IN (?1...) OR
+    COALESCE(?1...) IS NULL) AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 excluded ids, ?6 suspects above, ?7 limit
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 priorities, ?5 now, ?6 excluded ids, ?7 suspects above, ?8 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -849,14 +882,15 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
     ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND
-    `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) AND NOT (COALESCE(`attempt`, 1) + 0
-    > ?6 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?7) AS rowq_due WHERE CASE WHEN
-    GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
-    CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
-    `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) AND NOT (COALESCE(`attempt`, 1) + 0
-    > ?6 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR UPDATE SKIP LOCKED), NOT
-    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+    (`priority` IN (?4...) AND `retry_after` <= ?5 OR `priority` NOT IN (?4...) OR COALESCE(?4...)
+    IS NULL) AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?8) AS
+    rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
+    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
+    rowq_key AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR
+    UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -867,7 +901,7 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, 
     `headers`, `priority` + 0, `payload`, `priority`, `retry_after` FROM (SELECT 1) AS rowq_one LEFT
     JOIN `jobs` ON `id` = @rowq_id;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 excluded ids, ?6 suspects above, ?7 limit -> seen
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 priorities, ?5 now, ?6 excluded ids, ?7 suspects above, ?8 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
     '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -877,17 +911,20 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` >
     ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND
-    `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) AND NOT (COALESCE(`attempt`, 1) + 0
-    > ?6 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?7) THEN ?7 ELSE EXISTS (SELECT 1 FROM
-    `jobs` WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2
-    AND `id` > ?3)) AND `retry_after` <= ?4 AND COALESCE(`id` NOT IN (?5...), true) AND NOT
-    (COALESCE(`attempt`, 1) + 0 > ?6 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
+    (`priority` IN (?4...) AND `retry_after` <= ?5 OR `priority` NOT IN (?4...) OR COALESCE(?4...)
+    IS NULL) AND `retry_after` <= ?5 AND COALESCE(`id` NOT IN (?6...), true) AND NOT
+    (COALESCE(`attempt`, 1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?8) THEN
+    ?8 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE (`priority` > ?1 OR `priority` = ?1 AND
+    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND (`priority` IN (?4...) AND
+    `retry_after` <= ?5 OR `priority` NOT IN (?4...) OR COALESCE(?4...) IS NULL) AND `retry_after`
+    <= ?5 AND COALESCE(`id` NOT IN (?6...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?7 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) END;
 
 -- claim
 SET @rowq_id = NULL;
 
--- claim: ?1 now, ?2 excluded ids, ?3 suspects above, ?4 limit
+-- claim: ?1 priorities, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -895,14 +932,15 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after`
-    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?3 AND
-    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock) IS NULL
-    ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority`
+    IN (?1...) AND `retry_after` <= ?2 OR `priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) AND
+    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?5) AS rowq_due WHERE CASE WHEN
     GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND
     CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
-    `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`, 1) + 0
-    > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR UPDATE SKIP LOCKED), NOT
+    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim -> lock, id, attempt, due time, headers, job priority, payload, priority, retry_after
@@ -943,16 +981,23 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 now, ?2 excluded ids, ?3 suspects above -> seen
-SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) AND NOT
-    (COALESCE(`attempt`, 1) + 0 > ?3 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))
-    LIMIT 1;
+-- polling for due jobs: ?1 priorities, ?2 now, ?3 excluded ids, ?4 suspects above -> seen
+SELECT 0 FROM `jobs` WHERE (`priority` IN (?1...) AND `retry_after` <= ?2 OR `priority` NOT IN
+    (?1...) OR COALESCE(?1...) IS NULL) AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...),
+    true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND
+    2147483647)) LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 suspects above, ?4 limit -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
-    AND COALESCE(`id` NOT IN (?2...), true) AND NOT (COALESCE(`attempt`, 1) + 0 > ?3 AND
-    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY `priority`, `retry_after`, `id`
-    LIMIT ?4;
+-- probing the head of the queue: ?1 priorities, ?2 now, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` IN
+    (?1...) AND `retry_after` <= ?2 OR `priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) AND
+    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) AND NOT (COALESCE(`attempt`, 1) + 0
+    > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?5;
+
+-- finding crowded priorities: ?1 priorities
+SELECT rowq_priority FROM (SELECT `priority` AS rowq_priority FROM `jobs` FORCE INDEX (`claim`)
+    WHERE (`priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) LIMIT 1000) AS rowq_sample GROUP BY
+    rowq_priority HAVING count(*) >= 20;
 
 -- finding unfinished jobs -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;

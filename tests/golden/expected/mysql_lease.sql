@@ -622,30 +622,32 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- lease_full
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after, size, lease expired
+-- claim: ?1 priorities, ?2 now, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 limit -> id, priority, retry_after, size, lease expired
 SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
     COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
-    WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS
-    NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT (`locked_until` IS
-    NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)))
-    AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND (`locked_until`
-    IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)),
-    256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
+    WHERE (`priority` IN (?1...) AND `retry_after` <= ?2 OR `priority` NOT IN (?1...) OR
+    COALESCE(?1...) IS NULL) AND `queue` = ?3 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
+    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND NOT
+    (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?6 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 25))) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?3 AND
+    `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
+    ?4) AND (`locked_until` IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()),
+    '.jobs ', HEX(`id`)), 256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 suspects above, ?9 limit -> id, priority, retry_after, size, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 priorities, ?5 now, ?6 queue, ?7 lease cutoff, ?8 excluded ids, ?9 suspects above, ?10 limit -> id, priority, retry_after, size, lease expired
 SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
     COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id`
-    > ?3)) AND `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND (`locked_until`
-    IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true) AND NOT (`locked_until`
-    IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?8 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND
-    25))) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND `retry_after` <=
-    ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND
-    (`locked_until` IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ',
-    HEX(`id`)), 256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?9 FOR UPDATE SKIP LOCKED;
+    > ?3)) AND (`priority` IN (?4...) AND `retry_after` <= ?5 OR `priority` NOT IN (?4...) OR
+    COALESCE(?4...) IS NULL) AND `queue` = ?6 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND
+    (`locked_until` IS NULL OR `locked_until` <= ?7) AND COALESCE(`id` NOT IN (?8...), true) AND NOT
+    (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?9 AND (COALESCE(`attempt`, 1) + 0
+    BETWEEN 3 AND 25))) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?6 AND
+    `retry_after` <= ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
+    ?7) AND (`locked_until` IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()),
+    '.jobs ', HEX(`id`)), 256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?10 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -717,17 +719,24 @@ DO RELEASE_LOCK(?1);
 -- renew
 SET SESSION wait_timeout = 30;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> seen
+-- polling for due jobs: ?1 ids, ?2 priorities, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
-    <= ?3) AND COALESCE(`id` NOT IN (?4...), true) LIMIT ?5;
+    AND (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND (`locked_until`
+    IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) LIMIT ?6;
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 priorities, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
-    ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT (`locked_until` IS NOT NULL AND
-    COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25)) ORDER BY
-    `priority`, `retry_after`, `id` LIMIT ?6;
+    (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR COALESCE(?2...)
+    IS NULL) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
+    `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND NOT (`locked_until` IS NOT
+    NULL AND COALESCE(`attempt`, 1) + 0 > ?6 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 25))
+    ORDER BY `priority`, `retry_after`, `id` LIMIT ?7;
+
+-- finding crowded priorities: ?1 ids, ?2 priorities
+SELECT rowq_priority FROM (SELECT `priority` AS rowq_priority FROM `jobs` FORCE INDEX (`claim`)
+    WHERE `queue` IN (?1...) AND `processed_at` IS NULL AND (`priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) LIMIT 1000) AS rowq_sample GROUP BY rowq_priority HAVING count(*) >= 20;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
@@ -808,26 +817,28 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_keyed
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after, size, lease expired
+-- claim: ?1 priorities, ?2 now, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 limit -> id, priority, retry_after, size, lease expired
 SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until`
     IS NOT NULL THEN 1 END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
-    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT
-    (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0
-    BETWEEN 3 AND 2147483647))) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` IN (?1...) AND `retry_after` <= ?2 OR
+    `priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) AND `queue` = ?3 AND `retry_after` <= ?2
+    AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND
+    NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?6 AND (COALESCE(`attempt`, 1)
+    + 0 BETWEEN 3 AND 2147483647))) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue`
+    = ?3 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?4) ORDER BY
+    rowq_1, rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 suspects above, ?9 limit -> id, priority, retry_after, size, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 priorities, ?5 now, ?6 queue, ?7 lease cutoff, ?8 excluded ids, ?9 suspects above, ?10 limit -> id, priority, retry_after, size, lease expired
 SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until`
     IS NOT NULL THEN 1 END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
     rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
-    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <=
-    ?5 AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true)
-    AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?8 AND (COALESCE(`attempt`,
-    1) + 0 BETWEEN 3 AND 2147483647))) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `queue` = ?4 AND `retry_after` <= ?5 AND (`locked_until` IS NULL OR `locked_until` <= ?6) ORDER
-    BY rowq_1, rowq_2, rowq_3 LIMIT ?9 FOR UPDATE SKIP LOCKED;
+    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND (`priority` IN (?4...) AND
+    `retry_after` <= ?5 OR `priority` NOT IN (?4...) OR COALESCE(?4...) IS NULL) AND `queue` = ?6
+    AND `retry_after` <= ?5 AND (`locked_until` IS NULL OR `locked_until` <= ?7) AND COALESCE(`id`
+    NOT IN (?8...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?9
+    AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) AS rowq_due STRAIGHT_JOIN `jobs` ON
+    `id` = rowq_3 WHERE `queue` = ?6 AND `retry_after` <= ?5 AND (`locked_until` IS NULL OR
+    `locked_until` <= ?7) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?10 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -887,17 +898,24 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renew: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> seen
-SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)
-    LIMIT ?5;
+-- polling for due jobs: ?1 ids, ?2 priorities, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> seen
+SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`priority` IN
+    (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR COALESCE(?2...) IS NULL) AND
+    `retry_after` <= ?3 AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT
+    IN (?5...), true) LIMIT ?6;
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 priorities, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 suspects above, ?7 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
-    IN (?4...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?5 AND
-    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY `priority`, `retry_after`, `id`
-    LIMIT ?6;
+    (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR COALESCE(?2...)
+    IS NULL) AND `retry_after` <= ?3 AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND
+    COALESCE(`id` NOT IN (?5...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`,
+    1) + 0 > ?6 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?7;
+
+-- finding crowded priorities: ?1 ids, ?2 priorities
+SELECT rowq_priority FROM (SELECT `priority` AS rowq_priority FROM `jobs` FORCE INDEX (`claim`)
+    WHERE `queue` IN (?1...) AND (`priority` NOT IN (?2...) OR COALESCE(?2...) IS NULL) LIMIT 1000)
+    AS rowq_sample GROUP BY rowq_priority HAVING count(*) >= 20;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -1118,26 +1136,28 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- lease_one_queue
 
--- claim: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, priority, retry_after, size, lease expired
+-- claim: ?1 priorities, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after, size, lease expired
 SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
     COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
-    WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id`
-    NOT IN (?3...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?4
-    AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) AS rowq_due STRAIGHT_JOIN `jobs` ON
-    `id` = rowq_3 WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2)
-    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    WHERE (`priority` IN (?1...) AND `retry_after` <= ?2 OR `priority` NOT IN (?1...) OR
+    COALESCE(?1...) IS NULL) AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until`
+    <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT (`locked_until` IS NOT NULL AND
+    COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) AS
+    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?2 AND (`locked_until` IS
+    NULL OR `locked_until` <= ?3) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 suspects above, ?8 limit -> id, priority, retry_after, size, lease expired
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 priorities, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 suspects above, ?9 limit -> id, priority, retry_after, size, lease expired
 SELECT `id`, `priority`, `retry_after`, 0 + COALESCE(LENGTH(`headers`), 0) +
     COALESCE(LENGTH(`payload`), 0), CASE WHEN `locked_until` IS NOT NULL THEN 1 END FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` = ?2 AND `id`
-    > ?3)) AND `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND
-    COALESCE(`id` NOT IN (?6...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`,
-    1) + 0 > ?7 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?4 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?5) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
+    > ?3)) AND (`priority` IN (?4...) AND `retry_after` <= ?5 OR `priority` NOT IN (?4...) OR
+    COALESCE(?4...) IS NULL) AND `retry_after` <= ?5 AND (`locked_until` IS NULL OR `locked_until`
+    <= ?6) AND COALESCE(`id` NOT IN (?7...), true) AND NOT (`locked_until` IS NOT NULL AND
+    COALESCE(`attempt`, 1) + 0 > ?8 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647))) AS
+    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?5 AND (`locked_until` IS
+    NULL OR `locked_until` <= ?6) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?9 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -1208,17 +1228,25 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renew: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- polling for due jobs: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 suspects above -> seen
-SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2)
-    AND COALESCE(`id` NOT IN (?3...), true) AND NOT (`locked_until` IS NOT NULL AND
-    COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) LIMIT
-    1;
+-- polling for due jobs: ?1 priorities, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above -> seen
+SELECT 0 FROM `jobs` WHERE (`priority` IN (?1...) AND `retry_after` <= ?2 OR `priority` NOT IN
+    (?1...) OR COALESCE(?1...) IS NULL) AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR
+    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT (`locked_until` IS NOT
+    NULL AND COALESCE(`attempt`, 1) + 0 > ?5 AND (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND
+    2147483647)) LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 suspects above, ?5 limit -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
-    AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) AND
-    NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?4 AND (COALESCE(`attempt`, 1)
-    + 0 BETWEEN 3 AND 2147483647)) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
+-- probing the head of the queue: ?1 priorities, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 suspects above, ?6 limit -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` IN
+    (?1...) AND `retry_after` <= ?2 OR `priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) AND
+    `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
+    IN (?4...), true) AND NOT (`locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 > ?5 AND
+    (COALESCE(`attempt`, 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY `priority`, `retry_after`, `id`
+    LIMIT ?6;
+
+-- finding crowded priorities: ?1 priorities
+SELECT rowq_priority FROM (SELECT `priority` AS rowq_priority FROM `jobs` FORCE INDEX (`claim`)
+    WHERE (`priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) LIMIT 1000) AS rowq_sample GROUP BY
+    rowq_priority HAVING count(*) >= 20;
 
 -- finding unfinished jobs -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;

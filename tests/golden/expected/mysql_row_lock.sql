@@ -322,12 +322,13 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- row_lock_isolated
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, job priority, payload, priority, retry_after
+-- claim: ?1 priorities, ?2 now, ?3 queue, ?4 excluded ids, ?5 limit -> id, attempt, due time, headers, job priority, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
     `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
-    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `queue` = ?1 AND `retry_after` <= ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` IN (?1...) AND `retry_after` <= ?2 OR
+    `priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) AND `queue` = ?3 AND `retry_after` <= ?2
+    AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?3 AND `retry_after` <= ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP
     LOCKED;
 
 -- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, job priority, payload, priority, retry_after
@@ -356,14 +357,21 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
-SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND COALESCE(`id` NOT IN (?3...), true) LIMIT ?4;
+-- polling for due jobs: ?1 ids, ?2 priorities, ?3 now, ?4 excluded ids, ?5 limit -> seen
+SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`priority` IN
+    (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR COALESCE(?2...) IS NULL) AND
+    `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) LIMIT ?5;
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 priorities, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `priority`, `retry_after`,
-    `id` LIMIT ?4;
+    (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR COALESCE(?2...)
+    IS NULL) AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?5;
+
+-- finding crowded priorities: ?1 ids, ?2 priorities
+SELECT rowq_priority FROM (SELECT `priority` AS rowq_priority FROM `jobs` FORCE INDEX (`claim`)
+    WHERE `queue` IN (?1...) AND (`priority` NOT IN (?2...) OR COALESCE(?2...) IS NULL) LIMIT 1000)
+    AS rowq_sample GROUP BY rowq_priority HAVING count(*) >= 20;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -387,13 +395,14 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_full
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, job priority, payload, priority, retry_after
+-- claim: ?1 priorities, ?2 now, ?3 queue, ?4 excluded ids, ?5 limit -> id, attempt, due time, headers, job priority, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
     `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
-    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
-    ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL ORDER BY
-    rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` IN (?1...) AND `retry_after` <= ?2 OR
+    `priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) AND `queue` = ?3 AND `retry_after` <= ?2
+    AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN
+    `jobs` ON `id` = rowq_3 WHERE `queue` = ?3 AND `retry_after` <= ?2 AND `processed_at` IS NULL
+    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
@@ -416,15 +425,22 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
+-- polling for due jobs: ?1 ids, ?2 priorities, ?3 now, ?4 excluded ids, ?5 limit -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) LIMIT
-    ?4;
+    AND (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?4...), true) LIMIT ?5;
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 priorities, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY
-    `priority`, `retry_after`, `id` LIMIT ?4;
+    (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR COALESCE(?2...)
+    IS NULL) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?4...),
+    true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?5;
+
+-- finding crowded priorities: ?1 ids, ?2 priorities
+SELECT rowq_priority FROM (SELECT `priority` AS rowq_priority FROM `jobs` FORCE INDEX (`claim`)
+    WHERE `queue` IN (?1...) AND `processed_at` IS NULL AND (`priority` NOT IN (?2...) OR
+    COALESCE(?2...) IS NULL) LIMIT 1000) AS rowq_sample GROUP BY rowq_priority HAVING count(*) >= 20;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
@@ -497,13 +513,14 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_keyed
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, partition key, job priority, payload, priority, retry_after
+-- claim: ?1 priorities, ?2 now, ?3 queue, ?4 excluded ids, ?5 limit -> id, attempt, due time, partition key, job priority, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, CAST(`account` AS char), `priority` + 0,
     `payload`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `queue` = ?1 AND `retry_after` <= ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP
-    LOCKED;
+    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` IN (?1...) AND `retry_after`
+    <= ?2 OR `priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) AND `queue` = ?3 AND
+    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON
+    `id` = rowq_3 WHERE `queue` = ?3 AND `retry_after` <= ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT
+    ?5 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -526,14 +543,21 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids, ?4 limit -> seen
-SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND COALESCE(`id` NOT IN (?3...), true) LIMIT ?4;
+-- polling for due jobs: ?1 ids, ?2 priorities, ?3 now, ?4 excluded ids, ?5 limit -> seen
+SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`priority` IN
+    (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR COALESCE(?2...) IS NULL) AND
+    `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) LIMIT ?5;
 
--- probing the head of the queue: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- probing the head of the queue: ?1 queue, ?2 priorities, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `priority`, `retry_after`,
-    `id` LIMIT ?4;
+    (`priority` IN (?2...) AND `retry_after` <= ?3 OR `priority` NOT IN (?2...) OR COALESCE(?2...)
+    IS NULL) AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?5;
+
+-- finding crowded priorities: ?1 ids, ?2 priorities
+SELECT rowq_priority FROM (SELECT `priority` AS rowq_priority FROM `jobs` FORCE INDEX (`claim`)
+    WHERE `queue` IN (?1...) AND (`priority` NOT IN (?2...) OR COALESCE(?2...) IS NULL) LIMIT 1000)
+    AS rowq_sample GROUP BY rowq_priority HAVING count(*) >= 20;
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -649,12 +673,13 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- row_lock_one_queue
 
--- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, due time, headers, job priority, payload, priority, retry_after
+-- claim: ?1 priorities, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, job priority, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `priority` + 0, `payload`,
     `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
-    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN
-    (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1
-    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` IN (?1...) AND `retry_after` <= ?2 OR
+    `priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) AND `retry_after` <= ?2 AND COALESCE(`id`
+    NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <=
+    ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -688,12 +713,21 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- polling for due jobs: ?1 now, ?2 excluded ids -> seen
-SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
+-- polling for due jobs: ?1 priorities, ?2 now, ?3 excluded ids -> seen
+SELECT 0 FROM `jobs` WHERE (`priority` IN (?1...) AND `retry_after` <= ?2 OR `priority` NOT IN
+    (?1...) OR COALESCE(?1...) IS NULL) AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...),
+    true) LIMIT 1;
 
--- probing the head of the queue: ?1 now, ?2 excluded ids, ?3 limit -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1
-    AND COALESCE(`id` NOT IN (?2...), true) ORDER BY `priority`, `retry_after`, `id` LIMIT ?3;
+-- probing the head of the queue: ?1 priorities, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` IN
+    (?1...) AND `retry_after` <= ?2 OR `priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) AND
+    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY `priority`, `retry_after`,
+    `id` LIMIT ?4;
+
+-- finding crowded priorities: ?1 priorities
+SELECT rowq_priority FROM (SELECT `priority` AS rowq_priority FROM `jobs` FORCE INDEX (`claim`)
+    WHERE (`priority` NOT IN (?1...) OR COALESCE(?1...) IS NULL) LIMIT 1000) AS rowq_sample GROUP BY
+    rowq_priority HAVING count(*) >= 20;
 
 -- finding unfinished jobs -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;

@@ -313,14 +313,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 -- claim: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
-    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
-    = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
-    FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND "processed_at" IS NULL ORDER
-    BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
-    rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
-    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
-    0) AS rowq_lock FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after"
-    <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) AND NOT
+    rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs" WHERE
+    "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT
+    "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND "processed_at" IS
+    NULL ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS
+    NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN
+    LATERAL (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS
+    text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
+    "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) AND NOT
     (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) ORDER BY
     "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
@@ -372,14 +372,14 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
 
 -- claim: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
-    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
-    = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
-    FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND "processed_at" IS NULL ORDER
-    BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
-    rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
-    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
-    0) AS rowq_lock FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after"
-    <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) AND NOT
+    rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs" WHERE
+    "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT
+    "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND "processed_at" IS
+    NULL ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS
+    NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN
+    LATERAL (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS
+    text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
+    "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) AND NOT
     (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 25)) ORDER BY
     "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
@@ -428,12 +428,20 @@ SELECT "id" FROM "jobs" WHERE "id" = $1;
 -- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
-    NULL AND COALESCE("id" <> ALL($3), true));
+    (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM
+    "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1), 1
+    UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" =
+    rowq_group AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM
+    rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT 1 FROM
+    rowq_priorities WHERE CASE WHEN rowq_priority IS NULL THEN false WHEN EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = rowq_group AND "priority" = rowq_priority AND "retry_after" <= $2 AND
+    "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true)) THEN true WHEN rowq_number = 100
+    THEN EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_priority AND
+    "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true)) END);
 
 -- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit -> id, priority, retry_after
-WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
-    WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs"
+    WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
@@ -522,11 +530,11 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 -- claim: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, partition key, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
-    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
-    = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
-    "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM
-    rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT
-    rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id,
+    rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs" WHERE
+    "queue" = $1 ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM "jobs"
+    WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
+    FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
+    (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id,
     hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
     "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND
     COALESCE("id" <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND
@@ -579,11 +587,11 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
 
 -- claim: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, due time, partition key, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
-    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
-    = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
-    "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM
-    rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT
-    rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id,
+    rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs" WHERE
+    "queue" = $1 ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM "jobs"
+    WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
+    FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
+    (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id,
     hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
     "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND
     COALESCE("id" <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND
@@ -635,19 +643,26 @@ SELECT "id" FROM "jobs" WHERE "id" = $1;
 -- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
-    ALL($3), true));
+    (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM
+    "jobs" WHERE "queue" = rowq_group ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT
+    "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = rowq_group ORDER BY
+    "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
+    rowq_number < 100) SELECT 1 FROM rowq_priorities WHERE CASE WHEN rowq_priority IS NULL THEN
+    false WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "priority" =
+    rowq_priority AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) THEN true WHEN
+    rowq_number = 100 THEN EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "priority" >
+    rowq_priority AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) END);
 
 -- probing the head of the queue: $1 queue, $2 now, $3 excluded ids, $4 suspects above, $5 limit -> id, priority, retry_after
-WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
-    WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
-    WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
-    FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
-    (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
-    "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <=
-    $2 AND COALESCE("id" <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4 AND
-    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id"
-    LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority",
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs"
+    WHERE "queue" = $1 ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM
+    "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1),
+    rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
+    SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id",
+    "priority", "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
+    "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) AND NOT (COALESCE("attempt", 1) + 0 > $4
+    AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after",
+    "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority",
     "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
     rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)
     AND NOT (COALESCE("attempt", 1) + 0 > $4 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND
@@ -680,8 +695,8 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 -- claim: $1 now, $2 excluded ids, $3 suspects above, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
-    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
-    "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
+    rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs" ORDER BY
+    "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
@@ -734,8 +749,8 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
 
 -- claim: $1 now, $2 excluded ids, $3 suspects above, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, due time, headers, job priority, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
-    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
-    "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
+    rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs" ORDER BY
+    "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
@@ -807,12 +822,19 @@ SELECT "id" FROM "jobs" WHERE "id" = $1;
 -- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true));
+    (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM
+    "jobs" ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
+    "priority" > rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities
+    WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT 1 FROM rowq_priorities WHERE CASE
+    WHEN rowq_priority IS NULL THEN false WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "priority" =
+    rowq_priority AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) THEN true WHEN
+    rowq_number = 100 THEN EXISTS (SELECT 1 FROM "jobs" WHERE "priority" > rowq_priority AND
+    "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) END);
 
 -- probing the head of the queue: $1 now, $2 excluded ids, $3 suspects above, $4 limit -> id, priority, retry_after
-WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
-    ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
-    rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs"
+    ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority"
+    > rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) AND NOT

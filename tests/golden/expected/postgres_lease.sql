@@ -772,8 +772,8 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 ---- lease_full
 
 -- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit -> id, priority, retry_after
-WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
-    WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs"
+    WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
@@ -811,8 +811,8 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
 -- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit, $7 max bytes, $8 expiry -> id, attempt, token, due time, headers, job priority, payload, priority, retry_after, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
     PRECEDING) AS rowq_total FROM (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
-    ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
-    "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
+    (SELECT (SELECT "priority" FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
+    "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority AND "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1),
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS
@@ -954,12 +954,21 @@ SELECT set_config('idle_in_transaction_session_timeout', '30000', true);
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
-    NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
+    (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM
+    "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1), 1
+    UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" =
+    rowq_group AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM
+    rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT 1 FROM
+    rowq_priorities WHERE CASE WHEN rowq_priority IS NULL THEN false WHEN EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = rowq_group AND "priority" = rowq_priority AND "retry_after" <= $2 AND
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
+    ALL($4), true)) THEN true WHEN rowq_number = 100 THEN EXISTS (SELECT 1 FROM "jobs" WHERE "queue"
+    = rowq_group AND "priority" > rowq_priority AND "retry_after" <= $2 AND "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)) END);
 
 -- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit -> id, priority, retry_after
-WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
-    WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs"
+    WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
@@ -1062,22 +1071,22 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 ---- lease_keyed
 
 -- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit -> id, priority, retry_after
-WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
-    WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
-    WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
-    FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
-    (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
-    "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <=
-    $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND
-    NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1)
-    + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY
-    UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority",
-    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND ("locked_until" IS NULL OR
-    "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL
-    AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
-    ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest
-    LIMIT $6;
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs"
+    WHERE "queue" = $1 ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM
+    "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1),
+    rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
+    SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id",
+    "priority", "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
+    "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
+    ALL($4), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id"
+    LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
+    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority
+    FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
+    ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0
+    BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE
+    SKIP LOCKED) AS rowq_rest LIMIT $6;
 
 -- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 suspects above, $9 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
@@ -1089,14 +1098,14 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
 -- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit, $7 max bytes, $8 expiry -> id, attempt, token, due time, partition key, job priority, payload, priority, retry_after, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
     PRECEDING) AS rowq_total FROM (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
-    ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
-    SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
-    "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
-    rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
-    (SELECT "id" AS rowq_id, 0 + COALESCE(octet_length(CAST("payload" AS text)), 0) AS rowq_size,
-    CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE "priority" =
-    rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND ("locked_until" IS NULL OR
-    "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL
+    (SELECT (SELECT "priority" FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1), 1 UNION
+    ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1
+    ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT
+    NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN
+    LATERAL (SELECT "id" AS rowq_id, 0 + COALESCE(octet_length(CAST("payload" AS text)), 0) AS
+    rowq_size, CASE WHEN "locked_until" IS NOT NULL THEN 1 END AS rowq_expired FROM "jobs" WHERE
+    "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND ("locked_until" IS NULL
+    OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL
     AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
     ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
     rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, 0 +
@@ -1204,25 +1213,33 @@ WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_r
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
-    NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
+    (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM
+    "jobs" WHERE "queue" = rowq_group ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT
+    "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = rowq_group ORDER BY
+    "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
+    rowq_number < 100) SELECT 1 FROM rowq_priorities WHERE CASE WHEN rowq_priority IS NULL THEN
+    false WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "priority" =
+    rowq_priority AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND
+    COALESCE("id" <> ALL($4), true)) THEN true WHEN rowq_number = 100 THEN EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_priority AND "retry_after" <= $2 AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)) END);
 
 -- probing the head of the queue: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 suspects above, $6 limit -> id, priority, retry_after
-WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
-    WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
-    WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
-    FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
-    (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
-    "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <=
-    $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND
-    NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1)
-    + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id" LIMIT $6) AS rowq_row)
-    AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
-    $1 AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND
-    COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) +
-    0 > $5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority",
-    "retry_after", "id" LIMIT $6) AS rowq_rest LIMIT $6;
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs"
+    WHERE "queue" = $1 ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM
+    "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1),
+    rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
+    SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id",
+    "priority", "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
+    "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
+    ALL($4), true) AND NOT ("locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 > $5 AND
+    (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647)) ORDER BY "priority", "retry_after", "id"
+    LIMIT $6) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND ("locked_until" IS NULL OR
+    "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT ("locked_until" IS NOT NULL
+    AND COALESCE("attempt", 1) + 0 > $5 AND (COALESCE("attempt", 1) + 0 BETWEEN 3 AND 2147483647))
+    ORDER BY "priority", "retry_after", "id" LIMIT $6) AS rowq_rest LIMIT $6;
 
 -- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -1440,9 +1457,9 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 ---- lease_one_queue
 
 -- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 suspects above, $5 limit -> id, priority, retry_after
-WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
-    ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
-    rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs"
+    ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority"
+    > rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until"
@@ -1466,7 +1483,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
 -- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 suspects above, $5 limit, $6 max bytes, $7 expiry -> id, attempt, token, due time, headers, job priority, payload, priority, retry_after, lease expired
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT *, sum(rowq_size) OVER (ROWS UNBOUNDED
     PRECEDING) AS rowq_total FROM (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
-    ((SELECT "priority", 1 FROM "jobs" ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT
+    (SELECT (SELECT "priority" FROM "jobs" ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS
@@ -1600,13 +1617,20 @@ WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_r
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <=
-    $3) AND COALESCE("id" <> ALL($4), true));
+    (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM
+    "jobs" ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
+    "priority" > rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities
+    WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT 1 FROM rowq_priorities WHERE CASE
+    WHEN rowq_priority IS NULL THEN false WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "priority" =
+    rowq_priority AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND
+    COALESCE("id" <> ALL($4), true)) THEN true WHEN rowq_number = 100 THEN EXISTS (SELECT 1 FROM
+    "jobs" WHERE "priority" > rowq_priority AND "retry_after" <= $2 AND ("locked_until" IS NULL OR
+    "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)) END);
 
 -- probing the head of the queue: $1 now, $2 lease cutoff, $3 excluded ids, $4 suspects above, $5 limit -> id, priority, retry_after
-WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
-    ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
-    rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT (SELECT "priority" FROM "jobs"
+    ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority"
+    > rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until"

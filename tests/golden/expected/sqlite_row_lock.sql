@@ -409,8 +409,16 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)));
+    rowq_groups WHERE EXISTS (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT
+    (SELECT "priority" FROM "jobs" WHERE "queue" = rowq_group ORDER BY "priority" LIMIT 1), 1 UNION
+    ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" =
+    rowq_group ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
+    rowq_priority IS NOT NULL AND rowq_number < 100) SELECT 1 FROM rowq_priorities WHERE CASE WHEN
+    rowq_priority IS NULL THEN false WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group
+    AND "priority" = rowq_priority AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?3)), true))) THEN true WHEN rowq_number = 100 THEN EXISTS (SELECT
+    1 FROM "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_priority AND "retry_after" <= ?2
+    AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true))) END);
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -481,9 +489,18 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?3)), true)));
+    rowq_groups WHERE EXISTS (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT
+    (SELECT "priority" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY
+    "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
+    rowq_priority AND "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1),
+    rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
+    SELECT 1 FROM rowq_priorities WHERE CASE WHEN rowq_priority IS NULL THEN false WHEN EXISTS
+    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "priority" = rowq_priority AND
+    "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?3)), true))) THEN true WHEN rowq_number = 100 THEN EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_priority AND "retry_after" <= ?2 AND
+    "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?3)), true))) END);
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -604,8 +621,16 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)));
+    rowq_groups WHERE EXISTS (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT
+    (SELECT "priority" FROM "jobs" WHERE "queue" = rowq_group ORDER BY "priority" LIMIT 1), 1 UNION
+    ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" =
+    rowq_group ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
+    rowq_priority IS NOT NULL AND rowq_number < 100) SELECT 1 FROM rowq_priorities WHERE CASE WHEN
+    rowq_priority IS NULL THEN false WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group
+    AND "priority" = rowq_priority AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?3)), true))) THEN true WHEN rowq_number = 100 THEN EXISTS (SELECT
+    1 FROM "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_priority AND "retry_after" <= ?2
+    AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true))) END);
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -786,8 +811,15 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2 AND (?3 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)));
+    rowq_groups WHERE EXISTS (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS (SELECT
+    (SELECT "priority" FROM "jobs" ORDER BY "priority" LIMIT 1), 1 UNION ALL SELECT (SELECT
+    "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
+    rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
+    SELECT 1 FROM rowq_priorities WHERE CASE WHEN rowq_priority IS NULL THEN false WHEN EXISTS
+    (SELECT 1 FROM "jobs" WHERE "priority" = rowq_priority AND "retry_after" <= ?2 AND (?3 IS NULL
+    OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true))) THEN true WHEN rowq_number =
+    100 THEN EXISTS (SELECT 1 FROM "jobs" WHERE "priority" > rowq_priority AND "retry_after" <= ?2
+    AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true))) END);
 
 -- finding unfinished jobs -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;

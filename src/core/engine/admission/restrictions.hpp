@@ -15,6 +15,7 @@ struct Restrictions {
     enum class Prefetch : std::uint8_t {
         full,
         minimal, // at most two jobs for each worker
+        brief,   // only jobs that will start without delay
         none,
     };
 

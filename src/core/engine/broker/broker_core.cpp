@@ -254,6 +254,8 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     preflight::throw_errors(findings);
     opened.warnings.insert(opened.warnings.end(), findings.begin(), findings.end());
     opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;
+    opened.queue.priorities =
+        priorities_.try_emplace(config.table.name(), opened.queue.priorities).first->second;
     auto consumer = factory.make(config, std::move(opened.queue));
     auto place = "in " + database_->name();
     if (const auto workers = config.options->workers; !config.options->inbox)

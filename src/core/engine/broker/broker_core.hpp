@@ -164,6 +164,7 @@ private:
     ThreadPool round_threads_{"rowq-round"};
     std::atomic<std::size_t> idle_workers_ = 0;
     std::map<std::string, std::shared_ptr<claim::TableLockGate>> gates_;
+    std::map<std::string, std::shared_ptr<claim::CrowdedPriorities>> priorities_;
     std::atomic<std::size_t> connections_ = 0; // that running jobs can hold
     std::atomic<runtime::Time> next_full_server_warning_{};
     std::mutex stop_mutex_; // makes a concurrent stop() wait until shutdown is complete

@@ -77,7 +77,8 @@ void report_recovery(db::Database& database, Observer& observer) {
 IdlePoller::IdlePoller(
     const runtime::Runtime& runtime, db::Database& database, Observer& observer,
     const Consumers& consumers)
-    : database_(database),
+    : runtime_(runtime),
+      database_(database),
       observer_(observer),
       consumers_(consumers),
       statistics_(
@@ -88,6 +89,8 @@ void IdlePoller::start(notify::TablePolls tables, std::unique_ptr<db::CommitWatc
     tables_ = std::move(tables);
     for (const auto& consumer : consumers_)
         subscribers_[consumer->config().table.name()].push_back(consumer.get());
+    for (const auto& [name, table] : tables_)
+        priority_watches_.emplace_back(runtime_, table, subscribers_[name]).service().start();
     changes_ = std::move(changes);
     next_tick_ = polling_.next_tick(tick);
     next_table_poll_ = polling_.next_tick(notify::TablePoll::interval);
@@ -102,6 +105,7 @@ void IdlePoller::stop() noexcept {
     changes_.reset();
     polling_.stop();
     statistics_.stop();
+    for (auto& watch : priority_watches_) watch.service().stop();
 }
 
 void IdlePoller::claim_returned(const std::optional<consume::QueuePacer::Poll>& poll) noexcept {

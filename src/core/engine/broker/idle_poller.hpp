@@ -2,11 +2,13 @@
 #pragma once
 
 #include "core/engine/broker/feature.hpp"
+#include "core/engine/broker/priority_watch.hpp"
 #include "core/engine/notify/table_poll.hpp"
 #include "core/foundation/platform/pollable_flag.hpp"
 #include "core/foundation/runtime/service.hpp"
 #include "core/storage/db/database.hpp"
 
+#include <list>
 #include <map>
 #include <memory>
 #include <set>
@@ -74,6 +76,7 @@ private:
     [[nodiscard]] static db::Call select_due(const Requests& requests);
     static void deliver(const Requests& requests, const db::Result& due_queues, Answers& answers);
 
+    const runtime::Runtime runtime_;
     db::Database& database_;
     Observer& observer_;
     const Consumers& consumers_;
@@ -92,6 +95,7 @@ private:
     Time measured_at_ = database_.timeline().now();
     Time next_tick_;
     Time next_table_poll_;
+    std::list<PriorityWatch> priority_watches_;
     runtime::Service statistics_;
     runtime::Service polling_;
     std::jthread commit_watcher_; // declared last, because it uses the other members

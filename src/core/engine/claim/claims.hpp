@@ -121,6 +121,8 @@ class SettlementListener {
 public:
     virtual ~SettlementListener() = default;
     virtual void settled(const std::exception_ptr& failure) noexcept = 0;
+    // May precede settled(), on the same thread: the settlement has seen no further job in the FIFO group.
+    virtual void group_was_empty() noexcept {}
 };
 
 // A job that is ready to be settled, and the recipient of the result.

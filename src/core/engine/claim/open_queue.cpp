@@ -159,6 +159,7 @@ Opened open_queue(
     if ((queue.key_plans || queue.table.ordered_by_key()) &&
         can_watch_keys(database, {dialect, queue.table, catalog}))
         queue.key_survey = sql::key_survey_plan(dialect, queue.table, catalog);
+    queue.had_key_index = queue.key_survey && sql::has_key_index(dialect, queue.table, catalog);
     queue.key_weights = request.options.weights;
     queue.schema =
         std::make_shared<SchemaTracker>(queue, catalog, dead_letter_destination(request));

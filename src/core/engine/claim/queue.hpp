@@ -1,6 +1,7 @@
 // The queue that a subscription reads: its table, settings and statements.
 #pragma once
 
+#include "core/engine/claim/crowded_priorities.hpp"
 #include "core/engine/claim/table_lock_gate.hpp"
 #include "core/foundation/runtime/timeline.hpp"
 #include "core/model/table/description.hpp"
@@ -76,8 +77,8 @@ inline constexpr db::RunOptions claim_limits{.lock = std::chrono::milliseconds(2
 class SchemaTracker;
 class TopologyGuard;
 
-// Does not change after startup, and may be read on any thread. The gate, the schema tracker and the
-// topology guard synchronize themselves.
+// Does not change after startup, and may be read on any thread. What it holds by shared_ptr
+// synchronizes itself.
 struct Queue {
     db::Database& database;
     const sql::Dialect& dialect;
@@ -89,14 +90,16 @@ struct Queue {
     std::size_t batch; // maximum number of jobs per handler call
     sql::QueuePlan plan;
     runtime::Timeline timeline = database.timeline();
-    // Shared by all of the broker's subscriptions to this table.
+    // These two are shared by all of the broker's subscriptions to this table.
     std::shared_ptr<TableLockGate> gate = std::make_shared<TableLockGate>(timeline);
+    std::shared_ptr<CrowdedPriorities> priorities = std::make_shared<CrowdedPriorities>();
     std::shared_ptr<SchemaTracker> schema = {};   // set by open_queue()
     std::shared_ptr<TopologyGuard> topology = {}; // set by open_queue()
     std::string channel = {}; // for notifications; see Dialect::select_channel()
     bool handler_takes_tx = false;
     std::optional<sql::KeyPlans> key_plans = {};       // see sql::key_plans()
     std::optional<sql::KeySurveyPlan> key_survey = {}; // set if a KeyWatch can follow the table
+    bool had_key_index = false;                        // for that survey, at startup
     std::map<std::string, int> key_weights = {};       // see Subscription::fair()
 
     // The plans for the claims of one key, and with a filter. Plan is the alternative that `plan.claim` holds.
@@ -171,6 +174,7 @@ struct Queue {
         inputs.partition_keys = filter.excluded_keys;
         if (!filter.excluded_fifo_groups.empty())
             inputs.held_fifo_groups = dialect.list_of(filter.excluded_fifo_groups);
+        inputs.priorities = priorities->list();
         inputs.chosen_ids = filter.chosen_ids;
         inputs.oldest_lease = filter.oldest_lease;
         return inputs;

@@ -85,6 +85,7 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::key: return inputs.key;
     case sql::Parameter::partition_keys: return list_or_null(inputs.partition_keys);
     case sql::Parameter::held_fifo_groups: return list_or_null(inputs.held_fifo_groups);
+    case sql::Parameter::priorities: return list_or_null(inputs.priorities);
     case sql::Parameter::excluded_ids: return inputs.excluded ? inputs.excluded->all : Value{};
     case sql::Parameter::skipped_ids: return inputs.excluded ? inputs.excluded->skipped : Value{};
     case sql::Parameter::failed_attempt:

@@ -78,6 +78,7 @@ struct Inputs {
     Value version = {};
     std::string partition_keys = {}; // empty: none, as for `held_fifo_groups`
     std::string held_fifo_groups = {};
+    std::string priorities = {}; // empty: none
     std::string chosen_ids = {};
     std::shared_ptr<const ExcludedIds> excluded = {}; // null: none
     int suspects_above = no_attempt;

@@ -42,6 +42,7 @@ enum class Parameter : std::uint8_t {
     key,                // the partition key that a statement reads, or after which it starts
     partition_keys,     // list of the partition keys that a statement must skip; NULL: none
     held_fifo_groups,   // list of the FIFO groups that a claim must skip; NULL: none
+    priorities,         // list of the priorities that get an index range of their own; NULL: none
     excluded_ids,       // list of the jobs that a claim must not take; NULL: none
     skipped_ids,        // list of the jobs that count as absent from the queue; NULL: none
     // The three cursor_* values form a cursor: the sort key of the row after which a scan resumes.

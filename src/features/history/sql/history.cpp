@@ -1,10 +1,12 @@
 #include "features/history/sql/history.hpp"
 
 #include "core/foundation/base/value_conversions.hpp"
+#include "core/storage/sql/postgres/arrays.hpp"
 #include "core/storage/sql/states/job_view.hpp"
 
 #include <fmt/format.h>
 
+#include <array>
 #include <set>
 
 namespace rowq::detail::sql {
@@ -16,7 +18,14 @@ constexpr const char* summary_columns =
     "ended_us, writer, job_id, attempt, outcome, queue, kind, partition_key, unique_key, worker, priority,"
     " run_us, wait_us, truncated, error, incarnation";
 constexpr const char* content_columns = ", log, headers, payload";
-constexpr std::size_t values_per_run = 19;
+constexpr auto run_types = [] {
+    using enum ArrayType;
+    return std::array{bigint, bigint, text,   bigint, text, text, text, text, text, text,
+                      bigint, bigint, bigint, bigint, text, text, text, text, bytea};
+}();
+constexpr std::size_t values_per_run = run_types.size();
+// From about this many rows on, PostgreSQL takes less time for arrays than for a list of VALUES.
+constexpr std::size_t min_rows_in_arrays = 48;
 // About what a record's short columns and its index entries take.
 constexpr int fixed_record_bytes = 400;
 
@@ -102,7 +111,10 @@ std::vector<HistoryRange> ranges_for(const RunFilter& filter) {
 // Each size is prepared on each connection, so only the small ones all exist. Those are the rounds of a fleet.
 HistorySql::HistorySql(ControlSql control) : control_(std::move(control)) {
     for (std::size_t rows = 1; rows <= 16; ++rows) inserts_.emplace(rows, insert_text(rows));
-    inserts_.emplace(64, insert_text(64));
+    if (control_.kind() == db::Kind::postgres)
+        insert_arrays_ = db::Query(insert_arrays_text());
+    else
+        inserts_.emplace(64, insert_text(64));
     const auto parameter = [&](std::size_t number) {
         return control_.dialect().placeholder(number);
     };
@@ -134,6 +146,17 @@ std::string HistorySql::insert_text(std::size_t rows) const {
         joined(tuples, "), ("));
 }
 
+// Citus sends the statement to the schema's node as a whole only inside WITH.
+std::string HistorySql::insert_arrays_text() const {
+    std::vector<std::string> arrays;
+    for (const auto type : run_types)
+        arrays.push_back(
+            fmt::format("unnest(CAST(${} AS {}))", arrays.size() + 1, type_name(type)));
+    return fmt::format(
+        "WITH rowq_added AS (INSERT INTO {} (table_name, {}{}) SELECT {}, {}) SELECT 1", table_,
+        summary_columns, content_columns, control_.job_table_key(), joined(arrays, ", "));
+}
+
 std::vector<db::Call> HistorySql::insert(
     std::span<const RunRecord* const> runs, std::int64_t writer) const {
     constexpr std::size_t max_statement_bytes = 1'000'000; // well below MySQL's max_allowed_packet
@@ -145,11 +168,17 @@ std::vector<db::Call> HistorySql::insert(
     const std::size_t max_rows = std::max<std::size_t>(max_statement_bytes / largest, 1);
     std::vector<db::Call> calls;
     while (!runs.empty()) {
-        const auto& [rows, query] = *inserts_.lower_bound(std::min(runs.size(), max_rows));
+        const std::size_t most = std::min(runs.size(), max_rows);
+        const bool takes_arrays = !insert_arrays_.empty() && most >= min_rows_in_arrays;
+        const auto listed = inserts_.lower_bound(most);
+        const std::size_t rows = takes_arrays ? most : listed->first;
         std::vector<Value> values;
         values.reserve(rows * values_per_run);
         for (const auto* run : runs.first(rows)) append_run(*run, writer, values);
-        calls.push_back({&query, std::move(values)});
+        if (takes_arrays)
+            calls.push_back({&insert_arrays_, postgres_arrays(values, run_types)});
+        else
+            calls.push_back({&listed->second, std::move(values)});
         runs = runs.subspan(rows);
     }
     return calls;
@@ -180,12 +209,13 @@ Sql HistorySql::in_range(const HistoryRange& range) const {
            and_unindexed({own, same_job});
 }
 
+std::string HistorySql::index_hint(std::string_view column) const {
+    const auto index = column.empty() ? "PRIMARY" : fmt::format("{}_{}", history_table, column);
+    return control_.dialect().index_features().hints ? " FORCE INDEX (" + index + ")" : "";
+}
+
 Sql HistorySql::from(const HistoryRange& range) const {
-    const auto index =
-        range.column.empty() ? "PRIMARY" : fmt::format("{}_{}", history_table, range.column);
-    const auto hint =
-        control_.dialect().index_features().hints ? " FORCE INDEX (" + index + ")" : "";
-    return " FROM " + table_ + hint + in_range(range);
+    return " FROM " + table_ + index_hint(range.column) + in_range(range);
 }
 
 // The job and the times are left to the range.
@@ -235,6 +265,19 @@ Statement HistorySql::select(
                      " ORDER BY ended_us DESC, writer DESC LIMIT " +
                      Sql::value(static_cast<std::int64_t>(limit));
     return text.build(control_.dialect());
+}
+
+Statement HistorySql::select_recorded_ids(std::span<const HistoryRange> of_jobs) const {
+    const auto& dialect = control_.dialect();
+    std::vector<Id> ids;
+    for (const auto& range : of_jobs) ids.emplace_back(range.value);
+    const auto [before, after] = dialect.list_elements("text");
+    const Sql list = before + Sql::value(dialect.list_of(ids)) + after;
+    const Sql text = "SELECT DISTINCT job_id FROM " + table_ + index_hint("job_id") +
+                     " WHERE job_id" +
+                     (dialect.index_features().may_filter_keys ? " = ANY(ARRAY(" + list + "))"
+                                                               : " IN (" + list + ")");
+    return text.build(dialect);
 }
 
 std::vector<StoredRun> HistorySql::read(const db::Result& rows) {

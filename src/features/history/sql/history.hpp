@@ -67,6 +67,9 @@ public:
         std::int64_t before_writer = INT32_MAX) const;
     [[nodiscard]] static std::vector<StoredRun> read(const db::Result& rows);
 
+    // Selects the ids of the records that these jobs, or others with their ids, may have. Takes only the ranges' values.
+    [[nodiscard]] Statement select_recorded_ids(std::span<const HistoryRange> of_jobs) const;
+
     enum class From : std::uint8_t { oldest, newest };
     // Selects the time of the record after `skipped` others, if there is one.
     [[nodiscard]] Statement select_time(
@@ -94,14 +97,17 @@ public:
 
 private:
     [[nodiscard]] std::string insert_text(std::size_t rows) const;
+    [[nodiscard]] std::string insert_arrays_text() const;
     [[nodiscard]] std::string size_of_record() const;
     [[nodiscard]] Sql in_range(const HistoryRange& range) const;
+    [[nodiscard]] std::string index_hint(std::string_view column) const;
     [[nodiscard]] Sql from(const HistoryRange& range) const;
     [[nodiscard]] Sql matches(const RunFilter& filter) const;
 
     const ControlSql control_;
     const std::string table_ = control_.qualified(history_table);
     std::map<std::size_t, db::Query, std::greater<>> inserts_; // by the number of rows
+    db::Query insert_arrays_;                                  // of any number; only on PostgreSQL
     db::Query upsert_, delete_crash_;
 };
 

@@ -46,4 +46,29 @@ TEST_P(RecordedCrashes, name_their_workers_even_if_the_next_one_crashes_too) {
     }
 }
 
+using ManyExpiredLeases = FaultTest;
+ROWQ_CASES(ManyExpiredLeases, cases_of(ClaimStrategy::lease));
+
+// A worker may record its own loss before another takes the job over.
+TEST_P(ManyExpiredLeases, get_a_record_unless_their_attempt_has_one) {
+    auto worker = broker();
+    migrate(worker, {.table = "jobs"});
+    const Admin admin(worker, jobs());
+    admin.set_history({.enabled = true, .max_age = std::chrono::years(50)});
+    insert_range(session(), 1, 100);
+    session().run(
+        "UPDATE jobs SET attempt = 2, locked_until = " + instant_from_now(database(), -60));
+    session().run(
+        "INSERT INTO rowq_history (table_name, ended_us, writer, job_id, attempt, outcome, queue) "
+        "SELECT 'jobs', 1700000000000000 + id, 1, " +
+        of("CAST(id AS text)", "CAST(id AS text)", "CAST(id AS char)") +
+        ", 1, 'lost', 'q' FROM jobs WHERE id % 10 = 0");
+    worker.subscribe(jobs(), "q", [](const std::string&) {}).workers(16);
+    worker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Type::ack, 100)) << recorder->troubles();
+    const auto crashes = admin.history({{.outcomes = {RunOutcome::crashed}}, 200}).runs;
+    EXPECT_EQ(crashes.size(), 90U);
+    for (const auto& crash : crashes) EXPECT_FALSE(to_string(crash.job).ends_with('0'));
+}
+
 }} // namespace rowq::test

@@ -122,8 +122,15 @@ private:
     void lease_due(
         const Plan::SelectUpdate& method, ClaimTransaction& tx, const Cursor& cursor,
         std::size_t n) const;
-    void lease_heads(const Plan::UpdateReturning& method, ClaimTransaction& tx, std::size_t n);
-    void lease_heads(const Plan::SelectUpdate& method, ClaimTransaction& tx, std::size_t n);
+    struct Heads {
+        Rows rows;
+        bool has_more = false; // some groups were not looked at
+    };
+    [[nodiscard]] Heads lease_heads(const Filter& filter, std::size_t n);
+    [[nodiscard]] Heads lease_heads_scan_by_scan(
+        const Plan::UpdateReturning& method, const Filter& filter, std::size_t n);
+    void select_and_lease_heads(
+        const Plan::SelectUpdate& method, ClaimTransaction& tx, std::size_t n);
     [[nodiscard]] Rows read_heads(
         const Plan::SelectUpdate& method, ClaimTransaction& tx, const RoundRobinCursor::Pass& pass,
         const std::vector<std::string>& groups) const;
@@ -324,21 +331,34 @@ void LeaseClaims::lease_shares(
 
 // For subscriptions to all FIFO groups: finds groups with a claimable head and leases those heads.
 // Skips any that turn out to be unavailable.
-void LeaseClaims::lease_heads(
-    const Plan::UpdateReturning& method, ClaimTransaction& tx, std::size_t n) {
-    RoundRobinCursor::Pass pass(*fifo_group_cursor_, tx.filter, [&](auto fifo_group_scan) {
-        ClaimCalls calls{fifo_group_scan.front()};
-        tx.inputs.max_bytes = tx.bytes_left();
-        append_claim(calls, method.claim, tx.inputs);
-        auto results = tx.transaction.run(calls);
-        append_leased(tx.rows, method.claim, std::move(results.back()), tx.inputs.now);
-        return results;
-    });
-    while (tx.wants_more(n) && !pass.next(n - tx.rows.size()).empty()) pass.save_position();
-    static_cast<void>(tx.transaction.finish({}));
+LeaseClaims::Heads LeaseClaims::lease_heads(const Filter& filter, std::size_t n) {
+    if (const auto* method = std::get_if<Plan::UpdateReturning>(&plan_.method))
+        return lease_heads_scan_by_scan(*method, filter, n);
+    const auto* reading = std::get_if<Plan::SelectUpdateRead>(&plan_.method);
+    const auto& method = reading != nullptr ? *reading : std::get<Plan::SelectUpdate>(plan_.method);
+    return {lease(filter, [&](const auto&, auto& tx) { select_and_lease_heads(method, tx, n); })};
 }
 
-void LeaseClaims::lease_heads(
+// Each scan commits together with its leases, in one round trip. The first that finds jobs ends the claim, so that no
+// later error can lose them.
+LeaseClaims::Heads LeaseClaims::lease_heads_scan_by_scan(
+    const Plan::UpdateReturning& method, const Filter& filter, std::size_t n) {
+    Rows rows;
+    RoundRobinCursor::Pass pass(*fifo_group_cursor_, filter, [&](auto fifo_group_scan) {
+        db::Results results;
+        rows = lease(filter, [&](const auto&, ClaimTransaction& tx) {
+            ClaimCalls calls{fifo_group_scan.front()};
+            append_claim(calls, method.claim, tx.inputs);
+            results = tx.transaction.finish(calls);
+            append_leased(tx.rows, method.claim, std::move(results.back()), tx.inputs.now);
+        });
+        return results;
+    });
+    while (rows.empty() && !pass.next(n).empty()) pass.save_position();
+    return {std::move(rows), !pass.complete()};
+}
+
+void LeaseClaims::select_and_lease_heads(
     const Plan::SelectUpdate& method, ClaimTransaction& tx, std::size_t n) {
     RoundRobinCursor::Pass pass(*fifo_group_cursor_, tx.filter, tx.run_all);
     while (tx.wants_more(n)) {
@@ -539,10 +559,9 @@ ClaimResult LeaseClaims::claim_heads(const ClaimRequest& request) {
          n = std::max<std::size_t>(n / 2, 1)) {
         const Filter filter = narrowed(request.filter);
         const auto position = fifo_group_cursor_->position();
-        const auto step = [&](const auto& method, auto& tx) { lease_heads(method, tx, n); };
         try {
-            auto rows = queue_.gate->run([&] { return lease(filter, step); });
-            const bool full = rows.size() >= n || is_cut(rows, filter);
+            auto [rows, has_more] = queue_.gate->run([&] { return lease_heads(filter, n); });
+            const bool full = has_more || rows.size() >= n || is_cut(rows, filter);
             return to_jobs(std::move(rows), full);
         } catch (const Error& error) {
             if (!is_rejected_update(queue_, error)) throw;

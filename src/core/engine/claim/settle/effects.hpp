@@ -1,8 +1,8 @@
 // Settlement effects: statements that commit in the transaction that settles a job.
 //
 // They follow the change of the job's row, and run only if that change found the row, so a worker
-// that has lost its claim causes none. If one fails, so does the settlement. The effects of all jobs
-// in a commit share one more round trip; a commit without effects takes none. They see what the
+// that has lost its claim causes none. If one fails, so does the settlement. On a server, that costs the jobs
+// of a commit one more round trip, unless Settler::commit_in_one_step() applies. They see what the
 // transaction's isolation level shows, and may be sent again after a rollback.
 #pragma once
 

@@ -3,6 +3,7 @@
 
 #include "core/engine/claim/custom_statements.hpp"
 #include "core/engine/claim/detached_claim.hpp"
+#include "core/engine/claim/fifo/follower_question.hpp"
 #include "core/engine/claim/fifo/sequences.hpp"
 #include "core/foundation/base/backoff.hpp"
 #include "core/foundation/platform/threads.hpp"
@@ -63,6 +64,13 @@ const sql::SettlementPlan::ByList* list_statements_of(const Queue& queue) {
     return std::get_if<sql::SettlementPlan::ByList>(&queue.plan.settlement.batching);
 }
 
+bool is_listed_ack(const Queue& queue, const Settlement& settlement) {
+    return !settlement.unstarted && !settlement.change &&
+           custom_settlement(queue, settlement) == nullptr &&
+           (settlement.kind == Outcome::Type::ack || settlement.kind == Outcome::Type::drop) &&
+           list_statements_of(queue) != nullptr;
+}
+
 } // namespace
 
 void SettlementBatch::clear(OnMiss on_miss) noexcept {
@@ -77,12 +85,8 @@ void SettlementBatch::add(
     std::size_t number, const Queue& queue, const Content& content, const Settlement& settlement,
     Timestamp token) {
     ++count_;
-    const bool ack =
-        !settlement.unstarted && !settlement.change &&
-        custom_settlement(queue, settlement) == nullptr &&
-        (settlement.kind == Outcome::Type::ack || settlement.kind == Outcome::Type::drop);
     const auto* by_list = list_statements_of(queue);
-    if (!ack || by_list == nullptr) {
+    if (!is_listed_ack(queue, settlement)) {
         if (on_miss_ == OnMiss::fail && by_list != nullptr)
             calls_.push_back(query::bind(
                 by_list->lock_or_fail, listed_leases(queue, {&content.id, 1}, {&token, 1})));
@@ -481,24 +485,42 @@ void Settler::fill(
             items[i].tokens.front());
 }
 
-// Nearly every job has a record, so records must not cost a second round trip as effects do. They are sent along,
-// behind statements that fail if a lease is lost. Returns nothing if this does not apply or the database has
-// rejected it. The caller then takes two steps, which tell what is wrong.
-std::optional<std::vector<bool>> Settler::commit_with_records(
+// Records, and the effects of acks, are too common to cost a second round trip. They are sent along, behind statements
+// that fail if a lease is lost. Returns nothing if this does not apply or the database has rejected it. The caller then
+// takes two steps, which tell what is wrong.
+std::optional<std::vector<bool>> Settler::commit_in_one_step(
     std::span<const Item> items, const db::RunOptions& limits, SettlementBatch& batch) {
+    const auto& first = items[0].source->queue_;
     RecordWrites records;
+    EffectCalls effects;
+    FollowerQuestion followers(first);
     for (const auto& item : items) {
         const auto& queue = item.source->queue_;
-        if (item.alone || !item.settlement.effects.empty() || list_statements_of(queue) == nullptr)
+        // A trigger on PostgreSQL can ignore a change, which only the statement for acks notices. After a timeout,
+        // two steps tell whether the effects or the records were slow.
+        const bool may_have_effects = is_listed_ack(queue, item.settlement) && item.tries == 0;
+        if (item.alone || list_statements_of(queue) == nullptr ||
+            (!item.settlement.effects.empty() && !may_have_effects))
             return std::nullopt;
         records.add(item.settlement.record);
+        effects.add(item.settlement.effects);
+        followers.add(queue, item.held->content);
     }
-    if (records.empty()) return std::nullopt;
+    auto more = std::move(effects).finish();
+    const bool has_effects = !more.empty();
+    std::ranges::move(records.calls(), std::back_inserter(more));
+    auto question = followers.call();
+    if (question) more.push_back(std::move(*question));
+    if (more.empty()) return std::nullopt;
     fill(batch, items, SettlementBatch::OnMiss::fail);
     try {
-        return batch.changed(items[0].source->queue_.write(limits, batch.calls(records.calls())));
+        auto results = first.write(limits, batch.calls(std::move(more)));
+        if (question && !FollowerQuestion::has_found(results.back())) {
+            for (const auto& item : items) item.owner->group_was_empty();
+        }
+        return batch.changed(std::move(results));
     } catch (const Error& error) {
-        if (error.cause() == ErrorCause::timeout)
+        if (error.cause() == ErrorCause::timeout && !has_effects)
             records.failed(error); // the retry goes without them
         if (error.connection_lost() || error.outcome_unknown() ||
             error.code() == ErrorCode::connect)
@@ -510,7 +532,7 @@ std::optional<std::vector<bool>> Settler::commit_with_records(
 std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementBatch& batch) {
     auto limits = items.front().source->queue_.limits();
     limits.lock = settlement_lock_timeout;
-    if (auto changed = commit_with_records(items, limits, batch)) return std::move(*changed);
+    if (auto changed = commit_in_one_step(items, limits, batch)) return std::move(*changed);
     fill(batch, items, SettlementBatch::OnMiss::report);
     const auto& calls = batch.calls();
     // On a server, the statements themselves fail if an ack of a sequence misses its row.
@@ -533,8 +555,7 @@ std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementB
 bool Settler::commit_alone(const Item& item, SettlementBatch& batch) {
     auto limits = item.source->queue_.limits();
     limits.lock = expired_while_blocked(item) ? max_blocked_delay : settlement_lock_timeout;
-    if (const auto changed = commit_with_records({&item, 1}, limits, batch))
-        return changed->front();
+    if (const auto changed = commit_in_one_step({&item, 1}, limits, batch)) return changed->front();
     const auto& queue = item.source->queue_;
     const auto& job = item.held->content;
     return std::any_of(item.tokens.begin(), item.tokens.end(), [&](Timestamp token) -> bool {

@@ -218,7 +218,7 @@ private:
     [[nodiscard]] std::vector<bool> commit_batch(
         std::span<const Item> items, SettlementBatch& batch);
     [[nodiscard]] bool commit_alone(const Item& item, SettlementBatch& batch);
-    [[nodiscard]] static std::optional<std::vector<bool>> commit_with_records(
+    [[nodiscard]] static std::optional<std::vector<bool>> commit_in_one_step(
         std::span<const Item> items, const db::RunOptions& limits, SettlementBatch& batch);
     static void fill(
         SettlementBatch& batch, std::span<const Item> items, SettlementBatch::OnMiss on_miss);

@@ -18,10 +18,11 @@ Feedback feedback_for(Decision::Reason reason) noexcept {
     return reason == Decision::Reason::no_resources ? Feedback::failure : Feedback::none;
 }
 
-// In a FIFO group the next job waits for the ack, in a drain the program, and with sync_settle the worker.
+// In a single FIFO group the next job waits for the ack, in a drain the program, and with sync_settle the worker.
 bool has_plain_acks(const claim::Queue& queue, const SubscriptionOptions& options) {
     return queue.table.strategy() == ClaimStrategy::lease && queue.batch == 1 &&
-           !queue.table.fifo() && !options.drain && !options.sync_settle;
+           (!queue.table.fifo() || queue.table.all_fifo_groups()) && !options.drain &&
+           !options.sync_settle;
 }
 
 // The job's next run would otherwise start such a step again, beside this one.

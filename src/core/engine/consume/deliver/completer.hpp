@@ -62,7 +62,7 @@ public:
     void finish(std::span<Execution> executions, FinishedJobs& finished);
     void commit(FinishedJobs finished) noexcept;
 
-    // Whether it is an ack on which nothing depends, so that it may wait for a round.
+    // Whether it is an ack that may wait for a round, as far as RoundRules::acks_due() allows.
     [[nodiscard]] bool is_plain_ack(const claim::FinishedJob& finished) const;
 
     // Settles a job for a thread that must not wait for the database. Throws as settle_owned().

@@ -147,6 +147,7 @@ public:
     [[nodiscard]] bool leave_fifo_group() noexcept {
         return !sequence_ || --sequence_->in_flight == 0;
     }
+    [[nodiscard]] bool was_last_of_group() const noexcept { return was_last_of_group_; }
 
     // A hash of the job's data, to distinguish jobs that reuse an id.
     [[nodiscard]] std::size_t fingerprint() const noexcept { return fingerprint_; }
@@ -237,6 +238,7 @@ public:
     [[nodiscard]] bool maybe_lost() const noexcept override { return lost() || signal_->expired; }
     [[nodiscard]] std::shared_ptr<TxState> open_transaction() override;
     void settled(const std::exception_ptr& failure) noexcept override;
+    void group_was_empty() noexcept override { was_last_of_group_ = true; }
 
 private:
     [[nodiscard]] bool has(Interruption reason) const noexcept {
@@ -249,6 +251,7 @@ private:
     std::string table_;
     std::shared_ptr<claim::Cancellation> signal_;
     std::shared_ptr<claim::Sequence> sequence_;
+    bool was_last_of_group_ = false;
     std::size_t fingerprint_;
     Time claimed_at_ = timeline_.now();
     std::atomic<std::thread::id> handler_thread_{};

@@ -130,6 +130,31 @@ bool Claimer::has_stored_nothing(claim::ClaimedJob& held) const {
     return found && found->rows() == 0;
 }
 
+// After a crash, a claim has many jobs whose leases have expired. One round trip then saves each the read of
+// recall_earlier_attempts(), which also meets any error again.
+void Claimer::find_jobs_without_steps(const JobList& jobs) const try {
+    constexpr std::size_t worth_a_round_trip = 8;
+    if (!config_.earlier_run_query || !config_.recall_attempts || jobs.size() < worth_a_round_trip)
+        return;
+    std::vector<Job*> asked;
+    claim::Effects queries;
+    for (const auto& scheduled : jobs) {
+        Job& job = as_job(scheduled);
+        if (!job.lease_expired()) continue;
+        if (auto query = config_.earlier_run_query(job.id())) {
+            asked.push_back(&job);
+            queries.push_back(std::move(*query));
+        }
+    }
+    if (asked.size() < worth_a_round_trip) return;
+    const auto found = queue_.database.read(claim::effect_calls(queries), claim::claim_limits);
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+        if (found[i].rows() == 0) asked[i]->renew_attempts(0);
+    }
+} catch (const Error&) {
+    return;
+}
+
 Claimed Claimer::make_jobs(admission::Admitted& claimed) {
     Claimed result{
         .full = claimed.full,
@@ -148,6 +173,7 @@ Claimed Claimer::make_jobs(admission::Admitted& claimed) {
         if (config_.attach) job->attach(config_.attach(job->content, false));
         result.jobs.push_back(std::move(job));
     }
+    find_jobs_without_steps(result.jobs);
     if (config_.begin_records) config_.begin_records(queue_, result.jobs);
     // A receiver cannot wait for these readings. If one fails, the receiver gives the job back.
     for (std::size_t i = 0; config_.options->inbox && i < result.jobs.size(); ++i) {

@@ -52,6 +52,7 @@ private:
     [[nodiscard]] std::shared_ptr<Job> make_job(std::unique_ptr<claim::ClaimedJob> held) const;
     [[nodiscard]] admission::Request admission_request(const Claim& claim) const;
     [[nodiscard]] Claimed accept(admission::Admitted claimed, Time sent);
+    void find_jobs_without_steps(const JobList& jobs) const;
     [[nodiscard]] bool has_stored_nothing(claim::ClaimedJob& held) const;
     [[nodiscard]] Claimed make_jobs(admission::Admitted& claimed);
 

@@ -27,6 +27,7 @@ Intake::Config intake_config(const SubscriptionConfig& config, const claim::Queu
         .batch_bytes = options.batch_bytes,
         .holds_sessions = claim::holds_sessions(queue),
         .single_fifo_group = config.reads_one_fifo_group(),
+        .all_fifo_groups = queue.table.all_fifo_groups(),
         .has_receiver = options.inbox != nullptr,
         .drains = options.drain};
 }
@@ -308,7 +309,9 @@ void Consumer::on_done(Job& job, bool committed, Feedback feedback) noexcept {
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
                                             : !intake_.jobs.find_started(job.id());
     const bool frees_group = job.leave_fifo_group() && queue_.table.all_fifo_groups();
-    if (due_again || frees_group) wakeups_.wake_locked();
+    // A push may have raced with the settlement. Its notification has then been answered too early.
+    const bool can_await_poll = job.was_last_of_group() && intake_.pacer.is_paced(now);
+    if (due_again || (frees_group && !can_await_poll)) wakeups_.wake_locked();
     dispatch(now);
     unlock_and_release(lock);
 }

@@ -49,6 +49,8 @@ Demand Intake::demand(std::size_t prefetch, Time now) const noexcept {
         .claiming = claim_hangs ? 0 : claiming_,
         .ready_since = jobs.ready_since(),
         .has_prefetched = has_prefetched_};
+    if (budget.is_shared())
+        demand.brief_tasks = recent.runs.fit_into(tuning::no_delay, config.workers);
     if (claim_hangs || next_claim() > now) return demand;
 
     const bool group_settles = config.single_fifo_group &&

@@ -63,6 +63,7 @@ public:
         std::optional<std::size_t> batch_bytes = {};
         bool holds_sessions = false; // see claim::holds_sessions()
         bool single_fifo_group = false;
+        bool all_fifo_groups = false;
         bool has_receiver = false; // needs `max_in_flight`
         bool drains = false;
     };

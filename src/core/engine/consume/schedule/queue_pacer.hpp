@@ -65,6 +65,7 @@ public:
 
     // How many claims of single jobs may be under way at once. Each job that is found makes room for one more.
     [[nodiscard]] std::size_t max_claims() const noexcept { return max_claims_; }
+    [[nodiscard]] bool was_last_claim_full() const noexcept { return jobs_in_a_row_ > 0; }
     [[nodiscard]] bool has_backlog() const noexcept {
         return jobs_in_a_row_ > tuning::backlog_jobs;
     }

@@ -20,13 +20,10 @@ std::size_t RoundRules::max_prefetch() const noexcept {
          intake_.recent.max_claim(tuning::max_claim_bytes)});
     if (config.max_in_flight && !config.has_receiver)
         most = std::min(most, *config.max_in_flight - config.workers);
-    // The queues of a pool take turns claim by claim, so large claims would blur their weights.
-    return pool.is_shared() && !config.has_receiver
-               ? std::min(most, tuning::few_prefetched_jobs * pool.size())
-               : most;
+    return most;
 }
 
-// Under a backlog, it prefetches the jobs that will start within one pace. Otherwise other processes may be idle.
+// Under a backlog, it prefetches the jobs that will start within the prefetch time. Otherwise other processes may be idle.
 std::size_t RoundRules::prefetch() const noexcept {
     const auto& restrictions = intake_.restrictions();
     const bool is_shared = intake_.budget.is_shared();
@@ -41,15 +38,23 @@ std::size_t RoundRules::prefetch() const noexcept {
         if (restrictions.max_wait) time = std::min(time, *restrictions.max_wait / 2);
         return durations.fit_into(time, workers);
     };
-    if (!intake_.pacer.has_backlog())
-        return is_shared ? 0 : std::min(starts_in(tuning::no_delay), max_prefetch());
+    const std::size_t few_in_pool = tuning::few_prefetched_jobs * intake_.budget.size();
+    std::size_t brief = starts_in(tuning::no_delay);
+    if (is_shared) {
+        // Members with longer jobs could not match a large turn, and would fall behind their weights. And a member
+        // that finds nothing would have kept the others waiting.
+        brief = std::min(brief, intake_.budget.brief_tasks());
+        if (brief <= few_in_pool || !intake_.pacer.was_last_claim_full()) brief = 0;
+    }
+    if (!intake_.pacer.has_backlog() || restrictions.prefetch == Prefetch::brief)
+        return std::min(brief, max_prefetch());
 
-    std::size_t jobs = starts_in(tuning::pace);
+    // Keys under a gate and the queues of a pool take turns claim by claim, so large claims would blur their shares.
+    std::size_t jobs = starts_in(tuning::prefetch_time);
     if (restrictions.prefetch == Prefetch::minimal)
-        jobs = std::max(
-            std::min(jobs, tuning::few_prefetched_jobs * (workers - 1)),
-            starts_in(tuning::no_delay));
-    return std::min(jobs, max_prefetch());
+        jobs = std::min(jobs, tuning::few_prefetched_jobs * (workers - 1));
+    if (is_shared && !intake_.config.has_receiver) jobs = std::min(jobs, few_in_pool);
+    return std::min(std::max(jobs, brief), max_prefetch());
 }
 
 // The free workers that have no job waiting for them, or minus the jobs that wait for a worker.
@@ -93,6 +98,8 @@ RoundRules::Time RoundRules::acks_due(std::size_t count, Time since, Time now) c
     if (count >= tuning::worth_a_transaction || !intake_.is_open() ||
         intake_.restrictions().settles_at_once)
         return now;
+    // The next job of a FIFO group waits for the ack, which matters unless other groups keep the workers busy.
+    if (intake_.config.all_fifo_groups && !intake_.pacer.has_backlog()) return now;
     const Time deadline = since + tuning::max_ack_wait;
     const bool claim_comes = intake_.next_claim() <= deadline;
     const bool poll_comes = shares_transactions_ && intake_.pacer.is_paced(now);

@@ -54,12 +54,16 @@ inline constexpr seconds max_reservation{3};
 
 // Bounds the jobs that lose an attempt in a crash without having started.
 inline constexpr std::size_t max_prefetched_jobs = 1'000;
-// In a pool and under a gate, this many for each worker. More would blur weights and turns.
+// In a pool and under a gate, this many for each worker, unless more start without delay.
 inline constexpr std::size_t few_prefetched_jobs = 2;
 // A job that starts within this time is as good as claimed for a free worker.
 inline constexpr microseconds no_delay = milliseconds(2);
 // The next claim starts when one in this many prefetched jobs is left, which lasts until it returns.
 inline constexpr std::size_t prefetched_per_left_job = 4;
+// The jobs that will start within this time are prefetched. A claim then replaces those of one pace, so acks can always
+// wait for its round.
+inline constexpr microseconds prefetch_time =
+    pace + pace / std::int64_t{prefetched_per_left_job - 1};
 // A job that has waited this long for a worker is released for other processes.
 inline constexpr seconds max_wait_for_worker{1};
 // Nothing is prefetched for this long after a claim has found a last attempt, because more may follow.

@@ -64,8 +64,10 @@ void WorkerBudget::tell_members(MemberId except) noexcept {
 void WorkerBudget::divide() noexcept {
     std::int64_t room = as_signed(usable_) - as_signed(running_);
     bool can_await_poll = true;
+    brief_tasks_ = SIZE_MAX;
     for (auto& member : members_) {
         member.share = {};
+        if (member.is_active()) brief_tasks_ = std::min(brief_tasks_, member.demand.brief_tasks);
         if (!member.demand.has_prefetched) room -= as_signed(member.waiting());
         if (member.demand.wanted > 0) can_await_poll &= member.demand.can_await_poll;
     }

@@ -23,6 +23,7 @@ struct Demand {
     std::size_t wanted = 0;      // how many more it would claim now, if it were alone
     std::size_t prefetch = 0;    // how many tasks of the pool may then wait for a worker
     bool can_await_poll = false; // see QueuePacer
+    std::size_t brief_tasks = 0; // how many of its tasks the pool runs within tuning::no_delay
 
     bool operator==(const Demand&) const = default;
 };
@@ -69,6 +70,8 @@ public:
         return usable_ - std::min(usable_, running_);
     }
     [[nodiscard]] bool is_shared() const noexcept { return members_.size() > 1; }
+    // The least Demand::brief_tasks of the active members.
+    [[nodiscard]] std::size_t brief_tasks() const noexcept { return brief_tasks_; }
 
 private:
     struct Member {
@@ -95,6 +98,7 @@ private:
     std::size_t size_;
     std::size_t usable_;
     std::size_t running_ = 0;
+    std::size_t brief_tasks_ = 0;
     std::vector<Member> members_;
     std::vector<MemberId> by_priority_;
 };

@@ -52,6 +52,27 @@ const Query& begin_query(std::optional<Isolation> isolation) {
         Query{"BEGIN ISOLATION LEVEL SERIALIZABLE"}});
     return isolation ? levels.at(static_cast<std::size_t>(*isolation)) : plain;
 }
+
+// Other statements, such as SAVEPOINT, LOCK or ANALYZE, behave differently outside a transaction block.
+bool only_reads_or_writes_rows(const Call& call) {
+    constexpr std::array verbs{"SELECT ", "WITH ", "INSERT ", "UPDATE ", "DELETE ", "VALUES "};
+    return std::ranges::any_of(
+        verbs, [&](const char* verb) { return call.query->text().starts_with(verb); });
+}
+
+// Does the work of SET LOCAL, which would cause a warning in an implicit transaction.
+const Query& local_settings_query() {
+    static const auto& query = never_destroyed<Query>(
+        "SELECT CASE WHEN $1 <> '0' THEN set_config('lock_timeout', $1, true) END,"
+        " CASE WHEN $2 THEN set_config('synchronous_commit', 'off', true) END");
+    return query;
+}
+
+bool has_local_settings(const Frame& frame) {
+    return frame.begin && frame.commit &&
+           (frame.limits.lock.count() != 0 || frame.limits.may_be_lost);
+}
+
 const Query& commit_query() {
     static const auto& verb = never_destroyed<Query>("COMMIT");
     return verb;
@@ -200,6 +221,7 @@ Deadline PostgresConnection::prepare_runs(std::initializer_list<Run> runs) {
         for (const Call& call : calls) statements_.require(*call.query, call.parameters);
         if (frame.begin) statements_.require(begin_query(frame.limits.isolation));
         if (frame.commit) statements_.require(commit_query());
+        if (has_local_settings(frame)) statements_.require(local_settings_query());
     }
     prepare_missing(
         deadline, runs.size() == 1 ? first : Frame{.lock_wait = first.lock_wait}, false);
@@ -251,31 +273,36 @@ PostgresConnection::SentRun PostgresConnection::send_run(
     const Run& run, Deadline deadline, bool in_transaction, bool followed) {
     Frame frame = run.frame;
     const auto lock_timeout = frame.limits.lock.count();
-    // Omit BEGIN and COMMIT around a single statement, because everything before a pipeline Sync
+    // Omit BEGIN and COMMIT if possible, because everything before a pipeline Sync
     // forms an implicit transaction. Citus needs the block, or a data node would get no settings, and
     // could commit a statement that is then reported as failed.
-    const bool implicit_transaction = frame.begin && frame.commit && run.calls.size() <= 1 &&
-                                      !frame.limits.isolation && !shared_.has_citus;
+    const bool implicit_transaction =
+        frame.begin && frame.commit && !frame.limits.isolation && !shared_.has_citus &&
+        (run.calls.size() <= 1 ||
+         (!followed && std::ranges::all_of(run.calls, only_reads_or_writes_rows)));
     if (implicit_transaction) frame.begin = frame.commit = false;
     const bool implied = !frame.begin && !in_transaction;
+    const bool commits_asynchronously =
+        run.frame.commit && frame.limits.may_be_lost && shared_.commits_asynchronously();
+    Parameters settings;
     parameters_.clear();
+    if (implicit_transaction && has_local_settings(run.frame)) {
+        settings = std::vector<Value>{std::to_string(lock_timeout), commits_asynchronously};
+        parameters_.add(settings, statements_.find(local_settings_query())->parameters);
+    }
     for (const Call& call : run.calls)
         parameters_.add(call.parameters, statements_.find(*call.query)->parameters);
 
     SentRun sent{PgPipeline(handle_.get()), deadline, frame.lock_wait};
     if (frame.begin) send_begin(sent.pipeline, frame.limits);
-    if (implicit_transaction && lock_timeout != 0) // SET LOCAL would cause a warning here
-        sent.pipeline.execute(
-            fmt::format("VALUES (set_config('lock_timeout', '{}', true))", lock_timeout).c_str());
-    if (run.frame.commit && frame.limits.may_be_lost && shared_.commits_asynchronously())
-        sent.pipeline.execute(
-            implicit_transaction ? "VALUES (set_config('synchronous_commit', 'off', true))"
-                                 : "SET LOCAL synchronous_commit = off");
+    if (!settings.empty()) send_query(sent.pipeline, local_settings_query(), parameters_.from(0));
+    if (commits_asynchronously && !implicit_transaction)
+        sent.pipeline.execute("SET LOCAL synchronous_commit = off");
     // Also disable server timeouts if the transaction stays open: a handler may have set its own.
     if (has_server_timeouts_.value_or(true) || !run.frame.commit)
         sent.suspends_timeouts = suspend_server_timeouts(sent);
     sent.before_calls = sent.pipeline.steps();
-    std::size_t sent_parameters = 0;
+    std::size_t sent_parameters = settings.size();
     for (const Call& call : run.calls) {
         send_query(sent.pipeline, *call.query, parameters_.from(sent_parameters));
         sent_parameters += call.parameters.size();

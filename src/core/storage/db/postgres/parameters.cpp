@@ -22,6 +22,12 @@ bool takes_raw(Oid type) noexcept {
            type == pg::name || type == pg::json || type == pg::unknown;
 }
 
+// See sql::postgres_arrays(). The text of an array cannot start with a zero byte.
+bool is_binary_array(Oid type, const Bytes& bytes) noexcept {
+    return (type == pg::bytea_array || type == pg::text_array || type == pg::int8_array) &&
+           as_chars(bytes).starts_with('\0');
+}
+
 // Encodes in network byte order.
 std::string binary_integer(std::int64_t number) {
     const auto bits = static_cast<std::uint64_t>(number);
@@ -69,7 +75,7 @@ void PgParameters::add_one(const Value& value, Oid type) {
         reject_zero_byte(*text);
         add_text(text->c_str());
     } else if (const auto* bytes = std::get_if<Bytes>(&value)) {
-        if (takes_raw(type)) return add_raw(as_chars(*bytes));
+        if (takes_raw(type) || is_binary_array(type, *bytes)) return add_raw(as_chars(*bytes));
         reject_zero_byte(as_chars(*bytes));
         add_stored_text(std::string(as_chars(*bytes)));
     } else if (const auto* time = std::get_if<Timestamp>(&value)) {

@@ -88,6 +88,7 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
         list.add_all("renew", lease->renewal, lease->guard);
     list.add_all("polling for due jobs", inspection.due_queues, inspection.due_queues_of_any_kind);
     if (probe) list.add("probing the head of the queue", probe->first_due);
+    list.add("finding crowded priorities", inspection.crowded_priorities);
     list.add("finding unfinished jobs", inspection.unfinished);
     list.add("finding invalid ids", inspection.invalid_ids);
     list.add("finding blocked FIFO groups", inspection.dead_heads);

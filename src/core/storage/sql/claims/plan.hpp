@@ -225,6 +225,7 @@ struct InspectionPlan {
     std::optional<Statement> unknown_kinds = {};
     // Set together with that: like `due_queues`, but such jobs count too.
     std::optional<Statement> due_queues_of_any_kind = {};
+    std::optional<Statement> crowded_priorities = {}; // see select_crowded_priorities()
 };
 
 // Statements from CustomSql.

@@ -2,6 +2,7 @@
 #include "core/storage/sql/claims/poll_queries.hpp"
 
 #include "core/storage/sql/claims/fifo.hpp"
+#include "core/storage/sql/claims/priorities.hpp"
 
 namespace rowq::detail::sql {
 
@@ -13,7 +14,7 @@ std::optional<Statement> select_unknown_kinds(const TableSql& t) {
     return t.select(
         {{t.as_text(t.column(Role::kind)), Output::kind}},
         "(SELECT " + t.column(Role::kind) + " FROM " + t.hinted_if_skewed(t.claim_index()) +
-            where({in_subscription(t), is_pending(t), has_due_time(t)}) +
+            where({in_subscription(t), is_pending(t), has_due_time(t), skips_delayed_jobs(t)}) +
             " LIMIT 1000) AS rowq_due WHERE NOT " + has_handler(t) + " LIMIT 100");
 }
 
@@ -53,7 +54,8 @@ InspectionPlan inspection_plan(
         .unfinished = t.select({{"1", Output::seen}}, unfinished + " LIMIT 1"),
         .dead_heads = select_dead_heads(t),
         .unknown_kinds = select_unknown_kinds(t),
-        .due_queues_of_any_kind = due_queues_of_any_kind(t, due_queues)};
+        .due_queues_of_any_kind = due_queues_of_any_kind(t, due_queues),
+        .crowded_priorities = select_crowded_priorities(t)};
 }
 
 // The order only leads the planner to the claim index. It would mislead planners that need hints.
@@ -63,7 +65,7 @@ Statement select_due_ids(const TableSql& t) {
                           : ordered_scan(t);
     const Sql limit = " LIMIT " + Parameter::limit;
     const std::string select = "SELECT " + t.id + " FROM " + t.name;
-    Sql due = select + where({scan.filter, is_claimable(t)}) +
+    Sql due = select + where({scan.filter, is_claimable(t), skips_listed_priorities(t)}) +
               (t.dialect.index_features().hints ? "" : scan.order_by) + limit;
     if (t.table.writes_running())
         due = "SELECT * FROM (" + due + ") AS rowq_due UNION ALL " + select +
@@ -82,11 +84,10 @@ Statement select_next_due_time(const TableSql& t) {
 Sql select_due_queues(const TableSql& t, const Sql& numbered) {
     const auto& named = t.table.filter_column();
     const Sql queue = named.empty() ? in_subscription(t) : t.queue_name(named) + " = rowq_group";
-    const auto exists = [&](const Sql& condition) {
-        return "EXISTS (SELECT 1 FROM " + t.name + where({queue, condition}) + ")";
-    };
-    Sql has_work = exists(is_due(t, DueTime::past_or_null, t.valid_id));
-    if (t.table.writes_running()) has_work << " OR " << exists(is_abandoned(t));
+    Sql has_work = has_due_job(t, queue);
+    if (t.table.writes_running())
+        has_work << " OR EXISTS (SELECT 1 FROM " << t.name << where({queue, is_abandoned(t)})
+                 << ")";
     return "SELECT rowq_number FROM (" + numbered + ") AS rowq_groups WHERE " + has_work;
 }
 

@@ -6,6 +6,7 @@
 #include "core/storage/sql/claims/fifo.hpp"
 #include "core/storage/sql/claims/key_survey.hpp"
 #include "core/storage/sql/claims/poll_queries.hpp"
+#include "core/storage/sql/claims/priorities.hpp"
 #include "core/storage/sql/claims/settlement.hpp"
 #include "core/storage/sql/mysql/catalog.hpp"
 #include "core/storage/sql/states/state_changes.hpp"
@@ -101,7 +102,8 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
         selected.push_back(column.name + " AS " + order.back());
     }
     Sql recheck = conjunction({in_queue(t), is_claimable(t)});
-    Sql search = t.hinted(t.claim_index().index) + where({range, recheck});
+    Sql search =
+        t.hinted(t.claim_index().index) + where({range, skips_listed_priorities(t), recheck});
     if (t.table.fifo()) {
         search = rows_by_id(t) + " WHERE " + t.id + " = " + head_id(t) + " LIMIT 1";
         recheck = conjunction(
@@ -372,10 +374,15 @@ SequencePlan sequence_plan(const TableSql& t) {
     return plan;
 }
 
+// Condition: a claim may take the row. For scans of the claim index.
+Sql is_candidate(const TableSql& t) {
+    return conjunction({in_queue(t), skips_listed_priorities(t), is_claimable(t)});
+}
+
 // Selects due rows whose advisory lock is free, with their lock names. The limit should be small,
 // because the server reads all of these rows before it tries the first lock.
 Sql select_free_keys(const TableSql& t, const Sql& range) {
-    Sql from = t.hinted(t.claim_index().index) + where({range, in_queue(t), is_claimable(t)});
+    Sql from = t.hinted(t.claim_index().index) + where({range, is_candidate(t)});
     Sql order = t.claim_order();
     if (t.table.has_custom_claim()) {
         const auto chosen = chosen_rows(t);
@@ -428,7 +435,7 @@ Statement count_key_candidates(const TableSql& t, const Sql& range = {}) {
     return t.statement(
         "SELECT CASE WHEN EXISTS (" + select_free_keys(t, range) + ") THEN " + Parameter::limit +
             " ELSE EXISTS (SELECT 1 FROM " + t.hinted_if_skewed(t.claim_index()) +
-            where({range, in_queue(t), is_claimable(t)}) + ") END",
+            where({range, is_candidate(t)}) + ") END",
         {Output::seen});
 }
 
@@ -477,8 +484,8 @@ Sql queues_with(const TableSql& t, const IndexChoice& index, const Sql& conditio
 }
 
 Sql due_queues(const TableSql& t) {
-    Sql due = queues_with(
-        t, t.claim_index(), t.table.filter_column().empty() ? is_claimable(t) : is_due(t));
+    const Sql has_work = t.table.filter_column().empty() ? is_claimable(t) : is_due(t);
+    Sql due = queues_with(t, t.claim_index(), conjunction({skips_listed_priorities(t), has_work}));
     if (!t.table.writes_running()) return due;
     return "(" + due + ") UNION (" + queues_with(t, t.lease_index(), is_abandoned(t)) + ")";
 }
@@ -493,7 +500,7 @@ QueuePlan mysql_plan(const TableSql& t, bool row_lock_cursor) {
     if (!mysql::is_after_cursor(t).empty())
         plan.probe = ProbePlan{t.select(
             t.with_sort_key({{t.id, Output::id}}),
-            t.hinted(t.claim_index().index) + where({in_queue(t), is_claimable(t)}) + " ORDER BY " +
+            t.hinted(t.claim_index().index) + where({mysql::is_candidate(t)}) + " ORDER BY " +
                 t.claim_order() + " LIMIT " + Parameter::limit)};
     if (t.table.has_ordered_batches()) plan.sequences = mysql::sequence_plan(t);
     return plan;

@@ -7,6 +7,7 @@
 #include "core/storage/sql/claims/key_survey.hpp"
 #include "core/storage/sql/claims/poll_queries.hpp"
 #include "core/storage/sql/claims/predicates.hpp"
+#include "core/storage/sql/claims/priorities.hpp"
 #include "core/storage/sql/claims/settlement.hpp"
 #include "core/storage/sql/postgres/partitions.hpp"
 #include "core/storage/sql/postgres/settle_and_renew.hpp"
@@ -18,9 +19,6 @@
 namespace rowq::detail::sql {
 
 namespace { namespace postgres {
-
-// The number of priorities that get their own index scan. Any further ones are read as one range.
-constexpr const char* max_priorities = "100";
 
 struct DueRange {
     Sql condition;
@@ -43,20 +41,6 @@ Sql select_due_ranges(
             "SELECT * FROM (" + select + ") AS rowq_range" + std::to_string(parts.size() + 1));
     }
     return separated(parts, " UNION ALL ") + " LIMIT " + Parameter::limit;
-}
-
-// A recursive CTE that lazily lists the queue's priorities, with one index lookup each.
-Sql with_priorities(const TableSql& t) {
-    const std::string priority = t.column(Role::priority);
-    const auto first = [&](const Sql& condition) {
-        return " FROM " + t.name + where({condition, in_queue(t), is_pending(t)}) + " ORDER BY " +
-               t.priority_order() + " LIMIT 1)";
-    };
-    return "WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT " + priority +
-           ", 1" + first("") + " UNION ALL SELECT (SELECT " + priority +
-           first(t.priority_follows() + "rowq_priority") +
-           ", rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL" +
-           " AND rowq_number < " + max_priorities + ") ";
 }
 
 // Limits `ranges` to the cursor's priority, and adds one for the less urgent priorities.
@@ -121,10 +105,10 @@ Sql due_rows(const TableSql& t, const Sql& columns, const Sql& locking) {
     const std::string priority = t.column(Role::priority);
     std::vector<DueRange> ranges{{priority + " = rowq_priority", DueTime::past}};
     if (nullable) ranges.push_back({priority + " = rowq_priority", DueTime::null});
-    const Sql rest =
-        t.priority_follows() +
-        "(SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = " + max_priorities + ")";
-    return with_priorities(t) +
+    const Sql rest = t.priority_follows() +
+                     "(SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = " +
+                     std::to_string(max_priorities) + ")";
+    return with_priorities(t, in_queue(t)) +
            "SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (" +
            select_due_ranges(t, columns, locking, ranges) +
            ") AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (" +

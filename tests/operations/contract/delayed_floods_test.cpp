@@ -1,5 +1,6 @@
 // Many delayed jobs must cost the claims and polls of their queue little, whatever their priorities.
 #include "support/matrix.hpp"
+#include "support/required.hpp"
 #include "support/server_reads.hpp"
 
 #include <rowq/standard_table.hpp>

@@ -53,21 +53,6 @@ const Query& begin_query(std::optional<Isolation> isolation) {
     return isolation ? levels.at(static_cast<std::size_t>(*isolation)) : plain;
 }
 
-// Other statements, such as SAVEPOINT, LOCK or ANALYZE, behave differently outside a transaction block.
-bool only_reads_or_writes_rows(const Call& call) {
-    constexpr std::array verbs{"SELECT ", "WITH ", "INSERT ", "UPDATE ", "DELETE ", "VALUES "};
-    return std::ranges::any_of(
-        verbs, [&](const char* verb) { return call.query->text().starts_with(verb); });
-}
-
-// Does the work of SET LOCAL, which would cause a warning in an implicit transaction.
-const Query& local_settings_query() {
-    static const auto& query = never_destroyed<Query>(
-        "SELECT CASE WHEN $1 <> '0' THEN set_config('lock_timeout', $1, true) END,"
-        " CASE WHEN $2 THEN set_config('synchronous_commit', 'off', true) END");
-    return query;
-}
-
 bool has_local_settings(const Frame& frame) {
     return frame.begin && frame.commit &&
            (frame.limits.lock.count() != 0 || frame.limits.may_be_lost);

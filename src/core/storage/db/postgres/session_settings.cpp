@@ -77,6 +77,13 @@ std::string session_settings(bool checked) {
 
 std::string select_has_citus() { return fmt::format("VALUES ({})", has_citus); }
 
+const Query& local_settings_query() {
+    static const auto& query = never_destroyed<Query>(
+        "VALUES (CASE WHEN $1 <> '0' THEN set_config('lock_timeout', $1, true) END,"
+        " CASE WHEN $2 THEN set_config('synchronous_commit', 'off', true) END)");
+    return query;
+}
+
 const std::string& transaction_settings() {
     static const auto& text = never_destroyed<std::string>([] {
         std::string all = "VALUES (";

@@ -20,6 +20,10 @@ namespace rowq::detail::db {
 // This statement runs at the start of each transaction instead, and its settings end with that.
 [[nodiscard]] const std::string& transaction_settings();
 
+// Does the work of SET LOCAL, which would cause a warning in an implicit transaction. $1 is the lock
+// timeout or '0', and $2 whether to commit asynchronously.
+[[nodiscard]] const Query& local_settings_query();
+
 // Statements for the start of a transaction block on a Citus coordinator. They make the data nodes
 // use rowq's planner settings, and each later SET LOCAL of the transaction.
 [[nodiscard]] const std::vector<std::string>& data_node_settings();

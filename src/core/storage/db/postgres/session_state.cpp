@@ -122,6 +122,12 @@ std::string required_settings() { return session_settings(false) + "SET client_e
 
 } // namespace
 
+bool only_reads_or_writes_rows(const Call& call) {
+    constexpr std::array verbs{"SELECT ", "WITH ", "INSERT ", "UPDATE ", "DELETE ", "VALUES "};
+    return std::ranges::any_of(
+        verbs, [&](const char* verb) { return call.query->text().starts_with(verb); });
+}
+
 PgSessionState::PgSessionState(PostgresConnection& connection) noexcept
     : connection_(connection), setup_(connection) {}
 

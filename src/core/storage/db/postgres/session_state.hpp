@@ -13,6 +13,9 @@ namespace rowq::detail::db {
 
 class PostgresConnection;
 
+// Other statements, such as SAVEPOINT, LOCK or ANALYZE, behave differently outside a transaction block.
+[[nodiscard]] bool only_reads_or_writes_rows(const Call& call);
+
 // Switches between a handler's session settings and rowq's, usually without an extra round trip.
 // PostgreSQL reports few changes, so any handler statement is assumed to make some. The session is
 // reset before COMMIT, which is atomic with the ack and works behind a pooler.

@@ -61,7 +61,11 @@ void work(const Settings& settings) {
     const int queues = settings.number("queues", 1);
     for (int queue = 0; queue < queues; ++queue) {
         Kinds kinds;
-        kinds.add(kind_of(settings, queue), handler);
+        if (feature == "no_delivery") // so it can take no steps
+            kinds.add(
+                kind_of(settings, queue), [](std::string_view payload) { handle(payload, 0); });
+        else
+            kinds.add(kind_of(settings, queue), handler);
         const auto subscription = broker.subscribe(table, queue_name(queue), kinds);
         queues > 1 && settings.number("apart") == 0 ? subscription.workers(pool)
                                                     : subscription.workers(pool.workers);

@@ -31,7 +31,7 @@ def cases(root, seconds):
         short_jobs = {"workers": SHORT_JOB_WORKERS, "handler_ms": SHORT_JOB_MS, "delay_ms": 2 * (server != "sqlite")}
         for system, load, peak in (
             ("rowq", "20 ms", peak_of(Rowq(root), server, claim=claim, **short_jobs)),
-            ("rowq", "peak", peak_of(RowqWithoutHistory(root), server, claim=claim)),
+            ("rowq", "peak", peak_of(RowqWithoutHistory(root), server, claim=claim, feature="no_delivery")),
             ("baseline loop", "peak", baseline(root, server, claim)),
         ):
             measure = functools.partial(run, f"{server}, {claim}, {load}", peak, seconds)
@@ -54,6 +54,7 @@ def text(samples):
 In the first column, one process has {SHORT_JOB_WORKERS} workers whose handler sleeps for {SHORT_JOB_MS} ms, and the
 server is 2 ms away. Without any overhead, it would run {SHORT_JOB_WORKERS * 1000 // SHORT_JOB_MS:,} jobs/s. For the
 peak, it has 8 workers, an empty handler and no history, beside the server. SQLite runs inside the process.
+That handler cannot take steps. Under row locks, one that can [costs a read for each job](../docs/guides/steps.md#limits).
 
 A [baseline loop](baselines/baselines.hpp) is the same strategy without rowq, on a narrower table.
 These figures have three rounds.

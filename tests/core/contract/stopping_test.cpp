@@ -89,7 +89,7 @@ TEST_P(StoppingClaims, a_blocked_claim_is_awaited_only_if_it_can_count_an_attemp
            "WHERE NOT granted AND datname = current_database()",
            "",
            "information_schema.processlist WHERE db = DATABASE() AND "
-           "state LIKE 'Waiting for table%'");
+           "state LIKE 'Waiting for table%' AND info LIKE '%SKIP LOCKED%'");
     ASSERT_TRUE(
         eventually([&] { return session().number("SELECT count(*) FROM " + waiting) > 0; }));
     const auto stopped = std::async(std::launch::async, [&] { broker.stop(); });

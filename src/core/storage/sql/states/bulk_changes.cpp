@@ -7,9 +7,19 @@ namespace rowq::detail::sql {
 
 namespace {
 
+// Returns a condition that is always true, but reads a small column besides the id. Without one, MySQL takes the
+// primary key for a covering index, and may scan it despite a hint. Empty if the table has no such column.
+std::string reads_beyond_id(const TableSql& t) {
+    for (const Role role : {Role::due_at, Role::attempt, Role::queue, Role::locked_until}) {
+        if (t.has(role)) return t.column(role) + " <=> " + t.column(role);
+    }
+    return {};
+}
+
 Sql in_bulk_batch(const TableSql& t, const CatalogIndex* key) {
     if (key != nullptr)
-        return Sql(t.id + " IN (") + Parameter::ids + t.list_suffix(Role::id) + "...)";
+        return Sql(t.id + " IN (") + Parameter::ids + t.list_suffix(Role::id) + "...) AND " +
+               reads_beyond_id(t);
     const auto syntax = t.dialect.bulk_syntax();
     if (syntax.rows == Parameter::ids && t.table.has_binary_ids())
         return t.id + " IN (" + t.binary_ids(Parameter::ids) + ")";
@@ -41,7 +51,7 @@ std::vector<Sql> end_time_tests(const JobView& view, JobState state, Timestamp e
 } // namespace
 
 const CatalogIndex* key_for_lists(const TableSql& t) {
-    if (!t.dialect.index_features().hints) return nullptr;
+    if (!t.dialect.index_features().hints || reads_beyond_id(t).empty()) return nullptr;
     for (const auto& index : t.catalog.indexes) {
         if (index.name == "PRIMARY" && index.columns == std::vector{t.table.column(Role::id)})
             return &index;

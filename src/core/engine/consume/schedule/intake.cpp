@@ -52,6 +52,8 @@ Demand Intake::demand(std::size_t prefetch, Time now) const noexcept {
     if (budget.is_shared())
         demand.brief_tasks = recent.runs.fit_into(tuning::no_delay, config.workers);
     if (claim_hangs || next_claim() > now) return demand;
+    // It would not claim before those jobs have started, so its share would keep a worker idle.
+    if (waits_for_kept_job && budget.is_shared() && jobs.ready_tasks() > 0) return demand;
 
     const bool group_settles = config.single_fifo_group &&
                                jobs.count(DeliveryPhase::settling) > 0 &&

@@ -82,6 +82,12 @@ Sql and_in_portion(const HistoryPortion& portion) {
          portion.succeeded ? "outcome = 'succeeded'" : "outcome <> 'succeeded'"});
 }
 
+// Each size is prepared on each connection, so only the small ones all exist. Those are the rounds of a fleet.
+std::size_t rows_in_list(std::size_t most) {
+    constexpr std::size_t small = 16, large = 64;
+    return most >= large ? large : std::min(most, small);
+}
+
 } // namespace
 
 HistoryRange records_of_job(const Id& job, std::string incarnation) {
@@ -108,13 +114,8 @@ std::vector<HistoryRange> ranges_for(const RunFilter& filter) {
     return ranges;
 }
 
-// Each size is prepared on each connection, so only the small ones all exist. Those are the rounds of a fleet.
 HistorySql::HistorySql(ControlSql control) : control_(std::move(control)) {
-    for (std::size_t rows = 1; rows <= 16; ++rows) inserts_.emplace(rows, insert_text(rows));
-    if (control_.kind() == db::Kind::postgres)
-        insert_arrays_ = db::Query(insert_arrays_text());
-    else
-        inserts_.emplace(64, insert_text(64));
+    if (control_.kind() == db::Kind::postgres) insert_arrays_ = db::Query(insert_arrays_text());
     const auto parameter = [&](std::size_t number) {
         return control_.dialect().placeholder(number);
     };
@@ -126,6 +127,13 @@ HistorySql::HistorySql(ControlSql control) : control_(std::move(control)) {
         "DELETE FROM {} WHERE job_id = {} AND ended_us >= {}"
         " AND (attempt = {} AND outcome = 'crashed' AND table_name = {}) IS TRUE",
         table_, parameter(1), parameter(2), parameter(3), control_.job_table_key()));
+}
+
+const db::Query& HistorySql::insert_of(std::size_t rows) const {
+    const std::lock_guard lock(mutex_);
+    auto& query = inserts_[rows];
+    if (query.empty()) query = db::Query(insert_text(rows));
+    return query;
 }
 
 // On MySQL, an optional write limits its own lock wait. MariaDB obeys the first comment, and MySQL the second.
@@ -170,15 +178,14 @@ std::vector<db::Call> HistorySql::insert(
     while (!runs.empty()) {
         const std::size_t most = std::min(runs.size(), max_rows);
         const bool takes_arrays = !insert_arrays_.empty() && most >= min_rows_in_arrays;
-        const auto listed = inserts_.lower_bound(most);
-        const std::size_t rows = takes_arrays ? most : listed->first;
+        const std::size_t rows = takes_arrays ? most : rows_in_list(most);
         std::vector<Value> values;
         values.reserve(rows * values_per_run);
         for (const auto* run : runs.first(rows)) append_run(*run, writer, values);
         if (takes_arrays)
             calls.push_back({&insert_arrays_, postgres_arrays(values, run_types)});
         else
-            calls.push_back({&listed->second, std::move(values)});
+            calls.push_back({&insert_of(rows), std::move(values)});
         runs = runs.subspan(rows);
     }
     return calls;

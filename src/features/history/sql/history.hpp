@@ -10,6 +10,7 @@
 #include <rowq/history.hpp>
 
 #include <map>
+#include <mutex>
 
 namespace rowq::detail::sql {
 
@@ -96,6 +97,7 @@ public:
     [[nodiscard]] Statement select_heartbeats() const;
 
 private:
+    [[nodiscard]] const db::Query& insert_of(std::size_t rows) const;
     [[nodiscard]] std::string insert_text(std::size_t rows) const;
     [[nodiscard]] std::string insert_arrays_text() const;
     [[nodiscard]] std::string size_of_record() const;
@@ -106,9 +108,10 @@ private:
 
     const ControlSql control_;
     const std::string table_ = control_.qualified(history_table);
-    std::map<std::size_t, db::Query, std::greater<>> inserts_; // by the number of rows
-    db::Query insert_arrays_;                                  // of any number; only on PostgreSQL
+    db::Query insert_arrays_; // of any number of rows; only on PostgreSQL
     db::Query upsert_, delete_crash_;
+    mutable std::mutex mutex_;                         // guards what follows
+    mutable std::map<std::size_t, db::Query> inserts_; // by the number of rows, once it is needed
 };
 
 // Selects what a record needs of each job, for query::read_claimed(). Payloads are cut after `payload_bytes`

@@ -78,6 +78,7 @@ void SessionClaim::open_transaction() {
 
 // A row lock's transaction would keep the query's table locks, or be aborted by its error. The
 // savepoint is released, because PostgreSQL needs a multixact to settle the row in a subtransaction.
+// MySQL keeps the metadata locks all the same.
 std::optional<db::Result> SessionClaim::read(db::Call query) {
     static const auto& undo = never_destroyed<db::Query>("ROLLBACK TO SAVEPOINT rowq_work");
     static const auto& release = never_destroyed<db::Query>("RELEASE SAVEPOINT rowq_work");

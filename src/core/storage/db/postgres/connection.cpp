@@ -208,17 +208,22 @@ Deadline PostgresConnection::prepare_runs(std::initializer_list<Run> runs) {
         if (frame.commit) statements_.require(commit_query());
         if (has_local_settings(frame)) statements_.require(local_settings_query());
     }
+    const auto calls = runs.begin()->calls;
     prepare_missing(
-        deadline, runs.size() == 1 ? first : Frame{.lock_wait = first.lock_wait}, false);
+        deadline, runs.size() == 1 ? first : Frame{.lock_wait = first.lock_wait}, false,
+        !calls.empty() && calls.front().query == savepoint_call().query);
     if (first.lock_wait != nullptr) deadline.restart();
     return deadline;
 }
 
-void PostgresConnection::prepare_missing(Deadline deadline, const Frame& frame, bool preparing) {
+// A run that begins with a savepoint expects a rollback to it to undo any error and any lock, also those of preparing.
+void PostgresConnection::prepare_missing(
+    Deadline deadline, const Frame& frame, bool preparing, bool has_savepoint) {
     if (!statements_.has_missing()) return;
     // Preparing also takes table locks. An open transaction has its lock timeout already, and the
     // COMMIT below would end it.
     const bool limits_locks = frame.limits.lock.count() > 0 && !in_transaction();
+    const bool sets_savepoint = has_savepoint && in_transaction();
     SentRun sent{PgPipeline(handle_.get()), deadline, frame.lock_wait};
     const bool suspended = suspend_server_timeouts(sent);
     statements_.send_deallocations(sent.pipeline);
@@ -226,8 +231,13 @@ void PostgresConnection::prepare_missing(Deadline deadline, const Frame& frame, 
         send_begin(sent.pipeline, {.lock = frame.limits.lock});
     else if (shared_.pools_transactions() && !in_transaction()) // parsing depends on the settings
         sent.pipeline.execute(transaction_settings().c_str());
+    if (sets_savepoint) sent.pipeline.execute("SAVEPOINT rowq_work");
     const std::size_t first = sent.pipeline.steps();
     statements_.send_prepares(sent.pipeline);
+    if (sets_savepoint) {
+        sent.pipeline.execute("ROLLBACK TO SAVEPOINT rowq_work");
+        sent.pipeline.execute("RELEASE SAVEPOINT rowq_work");
+    }
     if (limits_locks) sent.pipeline.execute("COMMIT");
     finish_sending(sent);
     std::vector<PgResult> responses(sent.pipeline.steps());

@@ -118,7 +118,8 @@ private:
     void restore_pipeline_mode();
 
     [[nodiscard]] Deadline prepare_runs(std::initializer_list<Run> runs);
-    void prepare_missing(Deadline deadline, const Frame& frame, bool preparing);
+    void prepare_missing(
+        Deadline deadline, const Frame& frame, bool preparing, bool has_savepoint = false);
 
     [[nodiscard]] SentRun send_run(
         const Run& run, Deadline deadline, bool in_transaction, bool followed);

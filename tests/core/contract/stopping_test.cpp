@@ -78,12 +78,16 @@ ROWQ_CASES(StoppingClaims, cases_where([](const Case& c) {
            }));
 
 TEST_P(StoppingClaims, a_blocked_claim_is_awaited_only_if_it_can_count_an_attempt) {
+    Gate first_claim; // or the lock might block the read that follows an empty claim
     Broker broker(database().url(), options().grace(1h));
-    broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
+    broker.subscribe(jobs(), "q", [](const std::string&) {}).readiness_check([&] {
+        first_claim.wait();
+    });
     broker.start();
     const auto foreign = database().connect();
     lock_table(*foreign);
     insert_range(*foreign, 1, 1);
+    first_claim.open();
     const std::string waiting =
         of("pg_locks JOIN pg_database d ON d.oid = database "
            "WHERE NOT granted AND datname = current_database()",

@@ -223,7 +223,9 @@ MysqlConnection::RunLayout MysqlConnection::append_run(
         add(statement);
         ++layout.before;
     };
-    if (const auto statement = lock_timeouts_.update(run.frame, follows)) add_setup(*statement);
+    Frame timed = run.frame; // no transaction inherits the timeouts of an earlier one
+    timed.begin |= begin;
+    if (const auto statement = lock_timeouts_.update(timed, follows)) add_setup(*statement);
     if (run.frame.begin && run.frame.limits.isolation)
         add_setup(isolation_statement(*run.frame.limits.isolation));
     if (begin) add_setup("START TRANSACTION");

@@ -14,9 +14,12 @@ DueKeys::Found DueKeys::at_front(const claim::Filter& filter) const {
     auto inputs = queue_.inputs(filter);
     inputs.limit = max_jobs;
     auto results = queue_.read(std::array{query::bind(plan_.front, inputs)});
-    Found found{{}, results.front().rows() < max_jobs};
-    for (Value& key : results.front().values) {
-        if (std::ranges::count(found.keys, key) == 0) found.keys.push_back(std::move(key));
+    const auto& keys = results.front().values; // one for each job
+    Found found{{}, keys.size() < max_jobs};
+    for (const Value& key : keys) {
+        if (std::ranges::count(found.keys, key) > 0) continue;
+        found.keys.push_back(key);
+        if (found.is_last && std::ranges::count(keys, key) == 1) found.with_one_job.push_back(key);
     }
     return found;
 }

@@ -1,5 +1,6 @@
 // Claims of one partition key, and subscriptions whose keys take turns.
 #include "features/limits/due_keys.hpp"
+#include "features/limits/turn_order.hpp"
 #include "support/claiming.hpp"
 #include "support/matrix.hpp"
 
@@ -348,6 +349,23 @@ TEST_P(FairLeases, a_small_search_step_looks_past_the_delayed_jobs_of_a_key) {
         is_last = found.is_last;
     }
     EXPECT_TRUE(keys == std::vector<Value>{std::string("b")});
+}
+
+// Under steady traffic, most keys have one job. Each would otherwise get a second turn, whose claim finds nothing.
+TEST_P(FairLeases, a_key_with_one_due_job_gets_one_turn) {
+    add_jobs("'a'", 1);
+    add_jobs("'b'", 2);
+    add_jobs("NULL", 1);
+    Claiming claims(database(), tenants());
+    const detail::limits::DueKeys search(claims.queue(), claims.strategy().key_watch());
+    const auto found = search.at_front({});
+    detail::limits::TurnOrder turns({});
+    turns.add(found.keys, found.with_one_job);
+    for (const auto& share : turns.take(3)) turns.served(share.key);
+    EXPECT_TRUE(turns.keys(3) == std::vector<Value>{std::string("b")});
+
+    add_jobs("'b'", 200); // the search no longer sees all jobs of a key
+    EXPECT_TRUE(search.at_front({}).with_one_job.empty());
 }
 
 using FairOnPostgres = TenantTest;

@@ -12,7 +12,7 @@ from typing import Any, Literal, TypeAlias
 from ._codec import Codec
 from ._connector import Client, enabled_logger
 from ._delivery import current
-from ._protocol import Job, Message, bytes_in, id_in
+from ._protocol import Job, Message, id_in, payload_in
 from ._signature import TaskSignature
 from ._tasks import Handler, Task
 from ._values import Id
@@ -91,7 +91,7 @@ class HookRunner:
 
     def deliver(self, notice: Message, last_job: Job | None) -> None:
         """A notice has a payload if its job has run in a process that is gone."""
-        value, exception, payload = None, None, bytes_in(notice, "payload")
+        value, exception, payload = None, None, payload_in(notice)
         if payload is None and last_job:
             (value, exception), payload = last_job.ending, last_job.payload
             last_job.ending = None, None  # a traceback may hold on to much
@@ -105,7 +105,7 @@ class HookRunner:
         for hook in self._hooks_of(task, outcome):
             try:
                 with self._client.connector._around_hook():  # a codec may use a connection
-                    arguments = _arguments_if_valid(task, payload or b"")
+                    arguments = _arguments_if_valid(task, payload or "")
                 job = id_in(notice), task.kind, notice["queue"], notice["attempt"]
                 self._call(
                     hook, JobEvent(*job, outcome, arguments, value, exception, notice["error"])
@@ -120,7 +120,7 @@ class HookRunner:
         return [one.function for one in own if one.outcome == outcome]
 
     def _task_for_death(self, kind: str, dead: Task[..., Any]) -> Task[..., Any]:
-        def call_hooks(payload: bytes) -> None:
+        def call_hooks(payload: str | bytes) -> None:
             death = current.get().headers["rowq_death"]
             event = JobEvent(
                 id=death["id"],
@@ -148,11 +148,11 @@ class HookRunner:
 class _RawPayload(TaskSignature):
     """A job may have died because its payload cannot be decoded, and its hook must still run."""
 
-    def call(self, payload: bytes) -> Any:
+    def call(self, payload: str | bytes) -> Any:
         return self._function(payload)
 
 
-def _arguments_if_valid(task: Task[..., Any], payload: bytes) -> dict[str, Any]:
+def _arguments_if_valid(task: Task[..., Any], payload: str | bytes) -> dict[str, Any]:
     with contextlib.suppress(Exception):
         return task._signature.arguments_of(payload)
     return {}

@@ -31,6 +31,11 @@ def bytes_in(message: Message, name: str) -> bytes | None:
     return base64.b64decode(message[f"{name}_base64"]) if f"{name}_base64" in message else None
 
 
+def payload_in(message: Message) -> str | bytes | None:
+    """Returns bytes only for a payload that is not UTF-8, so that a large text is not copied."""
+    return str(message["payload"]) if "payload" in message else bytes_in(message, "payload")
+
+
 def id_in(message: Message) -> Id:
     return int(message["id"]) if message["has_integer_id"] else str(message["id"])
 
@@ -181,7 +186,7 @@ class Job:
         self.headers: str = message["headers"]
         self.partition_key: str | None = message.get("partition_key")
         self.keeps_result: bool = message["keeps_result"]
-        self.payload = bytes_in(message, "payload") or b""
+        self.payload = payload_in(message) or ""
         self.has_ended = False
         self.ending: tuple[object, BaseException | None] = (None, None)  # for its hooks
         self.forced_by = ""  # why rowq has raised in the task or cancelled it

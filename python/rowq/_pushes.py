@@ -106,7 +106,7 @@ class NewJob(Generic[R]):
     @property
     def arguments(self) -> dict[str, Any]:
         """The arguments by name, as the task will get them."""
-        return self._signature.arguments_of(self.payload.encode())
+        return self._signature.arguments_of(self.payload)
 
     @property
     def headers(self) -> dict[str, Any]:

@@ -55,9 +55,10 @@ class TaskSignature:
             self._refuse_coercion(rest, data)
         return encode(data, f"the arguments of {self._kind}")
 
-    def arguments_of(self, payload: bytes) -> dict[str, Any]:
+    def arguments_of(self, payload: str | bytes) -> dict[str, Any]:
         try:
-            named = json.loads(payload.decode()) if payload else {}
+            text = payload.decode() if isinstance(payload, bytes) else payload
+            named = json.loads(text) if text else {}
         except (ValueError, RecursionError) as error:
             raise DeadLetter(f"the payload of {self._kind} is not JSON: {error}") from None
         if not isinstance(named, dict):
@@ -66,7 +67,7 @@ class TaskSignature:
             )
         return self._converted(named, self.codec.decode, ArgumentError)
 
-    def call(self, payload: bytes) -> Any:
+    def call(self, payload: str | bytes) -> Any:
         args, named = [], self.arguments_of(payload)
         if not self._takes_names:
             for name in self._positional:

@@ -281,9 +281,9 @@ void Workers::notify_when_settled(
         reserved_.push_back({worker, now});
         report_usable();
     }
-    const auto notify = [self = shared_from_this(), worker, now, payload, has_timed_out,
-                         notice = describe_job(job, settings)](
-                            std::optional<Outcome> outcome, const std::string& error) mutable {
+    auto notify = [self = shared_from_this(), worker, now, payload, has_timed_out,
+                   notice = describe_job(job, settings)](
+                      std::optional<Outcome> outcome, const std::string& error) mutable {
         constexpr std::size_t max_error_bytes = 2'000; // so that try_send() cannot block
         notice["type"] = "settled";
         notice["outcome"] = outcome ? to_string(outcome->type()) : "";
@@ -303,7 +303,8 @@ void Workers::notify_when_settled(
         self->orphaned_notices_.push_back(std::move(notice));
         self->has_notice_.notify_one();
     };
-    options_.settlements->expect(settings.table->description.name(), job.id(), has_acked, notify);
+    options_.settlements->expect(
+        settings.table->description.name(), job.id(), has_acked, std::move(notify));
 }
 
 // The watcher ends the write if the worker does not read. The ping tells when it has read all.

@@ -87,16 +87,9 @@ void PauseAgent::apply(const SharedState& tables, const Directives& directives, 
 
 // Like a queue's pause, a key's covers the spellings that claims take for the same.
 void PauseAgent::pass_on_collation() {
-    std::map<std::string, sql::Collation> by_column;
     for (auto* consumer : agent_.consumers()) {
-        const auto& queue = consumer->queue();
-        if (!queue.table.keyed() && !queue.table.ordered_by_key()) continue;
-        const Role role = queue.table.ordered_by_key() ? Role::queue : Role::partition_key;
-        const std::string column(queue.table.column(role));
-        if (!by_column.contains(column))
-            by_column[column] =
-                read_collation(queue.database, queue.table, role, agent_.statement_limits());
-        consumer->admission().set_key_collation(by_column[column]);
+        const TableSpec& table = consumer->queue().table;
+        consumer->admission().set_key_collation(agent_.collation_of(table, key_role(table)));
     }
     knows_collation_ = true;
 }

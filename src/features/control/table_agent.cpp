@@ -25,10 +25,19 @@ using namespace std::chrono_literals;
 
 sql::Collation read_collation(
     db::Database& database, const TableSpec& table, Role role, db::RunOptions limits) {
+    if (!table.has(role)) return {};
     const auto probe = sql::dialect_for(database.kind()).select_collation(table, role);
     if (!probe) return {};
     const auto row = query::run_in(database, limits)(query::bind(*probe, {}));
     return {as_bool(row.at(0, 0)) == true, as_bool(row.at(0, 1)) == true};
+}
+
+sql::Collation TableAgent::collation_of(const TableSpec& table, Role role) {
+    if (!table.has(role)) return {};
+    const std::string column(table.column(role));
+    if (!collations_.contains(column))
+        collations_[column] = read_collation(queue_.database, table, role, statement_limits_);
+    return collations_[column];
 }
 
 bool QueueNames::match(const std::string& queue, const std::string& name) {

@@ -13,6 +13,7 @@
 #include <atomic>
 #include <functional>
 #include <future>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -23,7 +24,12 @@
 
 namespace rowq::detail::control {
 
-// Asks the database, unless all its columns compare exactly. Throws Error.
+// The role of the column by which claims compare partition keys.
+[[nodiscard]] inline Role key_role(const TableSpec& table) noexcept {
+    return table.ordered_by_key() ? Role::queue : Role::partition_key;
+}
+
+// Asks the database, unless all its columns compare exactly, or no column has the role. Throws Error.
 [[nodiscard]] sql::Collation read_collation(
     db::Database& database, const TableSpec& table, Role role, db::RunOptions limits);
 
@@ -114,13 +120,14 @@ public:
     [[nodiscard]] std::future<void> sign_off();
     void stop() noexcept;
 
-    // For the parts. All but queue_names() are thread safe.
+    // For the parts. All but queue_names() and collation_of() are thread safe.
     [[nodiscard]] std::span<consume::Consumer* const> consumers() const noexcept {
         return consumers_;
     }
     [[nodiscard]] const runtime::Runtime& shared_runtime() const noexcept { return runtime_; }
     [[nodiscard]] db::RunOptions statement_limits() const noexcept { return statement_limits_; }
-    [[nodiscard]] QueueNames& queue_names() noexcept { return queue_names_; } // only in apply()
+    [[nodiscard]] QueueNames& queue_names() noexcept { return queue_names_; }     // only in apply()
+    [[nodiscard]] sql::Collation collation_of(const TableSpec& table, Role role); // likewise
     [[nodiscard]] std::shared_ptr<const SharedState> tables() const { return requests_->tables(); }
     [[nodiscard]] bool maintains() const noexcept { return directives_.poll().maintains(); }
     // Runs `work` if there are control tables, and returns whether there are. Reports its error,
@@ -158,6 +165,7 @@ private:
     // For reading_.
     SharedState shared_{queue_.database, queue_.table.name(), statement_limits_};
     QueueNames queue_names_{queue_.database, probe_.config().table, statement_limits_};
+    std::map<std::string, sql::Collation> collations_; // by column
     TableAccess access_ = TableAccess::missing;
     KnownRules rules_;
     std::vector<Rule> unapplied_rules_; // each change is read only once, and a part may throw

@@ -32,6 +32,7 @@ public:
     void apply(
         const control::SharedState&, const control::Directives& directives,
         const db::Result* answer) override {
+        if (!knows_collations_) pass_on_collations();
         for (const auto& lost : known_.update(decode_limits(*answer)))
             agent_.consumers().front()->reporter().warn(control::warning_about_missing_row(
                 lost.per_partition_key ? "per-key limit" : "limit", lost.queue, sql::limits_table,
@@ -56,6 +57,17 @@ public:
     }
 
 private:
+    void pass_on_collations() {
+        for (auto* consumer : agent_.consumers()) {
+            const TableSpec& table = consumer->queue().table;
+            LimitGate::of(*consumer).set_collations(
+                agent_.collation_of(table, control::key_role(table)),
+                table.all_fifo_groups() ? agent_.collation_of(table, Role::queue)
+                                        : sql::Collation());
+        }
+        knows_collations_ = true;
+    }
+
     void enforce(const std::vector<Limit>& limits, std::span<const Limit> changed_own) {
         problem_.reset();
         std::vector<WorkerProblem> problems;
@@ -94,6 +106,7 @@ private:
     control::TableAgent& agent_;
     std::optional<std::string> schema_; // that of `sql_`
     std::shared_ptr<const sql::LimitSql> sql_;
+    bool knows_collations_ = false;
     KnownLimits known_;
     OwnLimits own_;
     std::optional<Error> problem_;

@@ -40,7 +40,6 @@ bool fit_to(const claim::Queue& queue, const IsOwnQueue& is_own_queue, Limit& li
 Planner::Config planner_config(const claim::Queue& queue, std::chrono::milliseconds poll_interval) {
     const TableSpec& table = queue.table;
     return {
-        .database = queue.database.kind(),
         .lease = queue.lease,
         .search_interval = std::min(poll_interval, Planner::recheck_interval),
         .reads_every_queue = reads_every_queue(table),
@@ -286,6 +285,11 @@ void LimitGate::finish(
     const Lock lock(mutex_);
     if (planner_.finish(job, signal, unstarted, now) && job.partition_key)
         strategy_.excluded_keys().set(without_token, *job.partition_key, {});
+}
+
+void LimitGate::set_collations(sql::Collation of_keys, sql::Collation of_queues) {
+    const Lock lock(mutex_);
+    planner_.set_collations(of_keys, of_queues);
 }
 
 bool LimitGate::set_limits(const Limits& limits, std::shared_ptr<const sql::LimitSql> sql) {

@@ -41,6 +41,7 @@ public:
         return static_cast<LimitGate&>(*consumer.admission().gate());
     }
 
+    void set_collations(sql::Collation of_keys, sql::Collation of_queues); // see Planner
     // Returns whether the limits have changed. Call it through Consumer::change_gate().
     bool set_limits(const Limits& limits, std::shared_ptr<const sql::LimitSql> sql);
     // Likewise, for the result of fit_own_limits(). Call set_limits() afterwards.

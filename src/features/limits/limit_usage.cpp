@@ -45,14 +45,8 @@ std::optional<Holding> decode_holding(std::string_view entry) {
 
 } // namespace
 
-std::string folded(std::string_view name) {
-    return sql::lower(name.substr(0, name.find_last_not_of(' ') + 1));
-}
-
-UsageRowId key_usage_row(db::Kind kind, std::string_view key) {
-    const bool folds = sql::capabilities_of(kind).folds_text;
-    const auto text = folds ? folded(key) : std::string(key);
-    return static_cast<UsageRowId>(stable_hash({text}) | 1U);
+UsageRowId key_usage_row(sql::Collation collation, std::string_view key) {
+    return static_cast<UsageRowId>(stable_hash({collation.folded(key)}) | 1U);
 }
 
 std::int64_t total(const Holdings& holdings, std::int64_t Holding::*part) {

@@ -1,7 +1,7 @@
 // What all processes together use of one limit: for a queue, or for one of its partition keys.
 #pragma once
 
-#include "core/storage/db/database_kind.hpp"
+#include "core/storage/sql/collation.hpp"
 
 #include <rowq/limit.hpp>
 #include <rowq/value.hpp>
@@ -27,10 +27,8 @@ struct AccountId {
     auto operator<=>(const AccountId&) const = default;
 };
 
-// Lower-cases a name and trims its trailing spaces, as the usual collations do when they compare.
-[[nodiscard]] std::string folded(std::string_view name);
-// A positive hash of the key. On MySQL it ignores case and trailing spaces, as most columns do.
-[[nodiscard]] UsageRowId key_usage_row(db::Kind kind, std::string_view key);
+// A positive hash, which is the same for all spellings that the key's column takes for equal.
+[[nodiscard]] UsageRowId key_usage_row(sql::Collation collation, std::string_view key);
 
 // What one subscription holds of a limit.
 struct Holding {

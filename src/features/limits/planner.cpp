@@ -47,7 +47,7 @@ bool Planner::set_limits(const Limits& limits) {
 void Planner::set_own_limit(const Limit& own) {
     const auto& key = own.partition_key.value();
     book_.set_own_limit(
-        {config_.reads_every_queue ? own.queue : "", key_usage_row(config_.database, key)}, own);
+        {config_.reads_every_queue ? own.queue : "", key_usage_row(key_collation_, key)}, own);
     throttled_.erase(config_.reads_every_queue ? own.queue : key);
     wake();
     ++version_;
@@ -323,22 +323,22 @@ std::optional<AccountId> Planner::key_account(const ClaimPlan& plan, const Value
 // Without values for all keys, only those with their own have an account. One that has asked for room keeps it.
 std::optional<AccountId> Planner::account_of_key(
     const ClaimPlan& plan, const Limit& limit, const std::string& key) const {
-    AccountId id{limit.queue, key_usage_row(config_.database, key)};
+    AccountId id{limit.queue, key_usage_row(key_collation_, key)};
     if (limit.concurrency || limit.rate || plan.allowance.entries.contains(id) ||
         book_.has_limit(id))
         return id;
     return std::nullopt;
 }
 
-// A queue column on MySQL usually ignores case, so that a job may spell its queue differently.
+// A queue column on MySQL may ignore case, so that a job spells its queue differently.
 std::vector<AccountId> Planner::accounts_of(const ClaimPlan& plan, const Content& job) const {
-    const auto row_of = [&](const auto& name) { return key_usage_row(config_.database, name); };
+    const auto folded = [&](const std::string& name) { return queue_collation_.folded(name); };
     std::vector<AccountId> accounts;
     if (!plan.limits) return accounts;
     const auto named = plan.named_keys.find(&job);
     const auto& key = named != plan.named_keys.end() ? named->second : job.partition_key;
     for (const auto& limit : plan.limits->all) {
-        if (config_.reads_every_queue && row_of(limit.queue) != row_of(job.queue)) continue;
+        if (config_.reads_every_queue && folded(limit.queue) != folded(job.queue)) continue;
         if (!limit.per_partition_key)
             accounts.push_back({limit.queue, queue_usage_row});
         else if (auto id = key ? account_of_key(plan, limit, *key) : std::nullopt)

@@ -88,7 +88,6 @@ public:
     static constexpr std::chrono::milliseconds recheck_interval{1'000};
 
     struct Config {
-        db::Kind database = db::Kind::postgres;
         std::chrono::milliseconds lease = std::chrono::seconds(30);
         // While keys are throttled, how long a search for other keys is valid without a wake-up.
         std::chrono::milliseconds search_interval = recheck_interval;
@@ -103,6 +102,11 @@ public:
 
     explicit Planner(Config config) : config_(std::move(config)) {}
 
+    // Those of the table's columns. Call it before any limit is set.
+    void set_collations(sql::Collation of_keys, sql::Collation of_queues) noexcept {
+        key_collation_ = of_keys;
+        queue_collation_ = of_queues;
+    }
     bool set_limits(const Limits& limits); // returns whether they have changed
     // `own` has a partition key. It takes effect only beside a limit per key, which may have no values.
     void set_own_limit(const Limit& own);
@@ -174,6 +178,7 @@ private:
     void mark_reached(bool for_slot, Time now) noexcept;
 
     const Config config_;
+    sql::Collation key_collation_, queue_collation_;
     std::shared_ptr<const Limits> limits_; // null: none
     std::uint32_t version_ = 0;            // see Restrictions
 

@@ -1,6 +1,7 @@
 #include "operations/admin/limits.hpp"
 
 #include "features/control/shared_state.hpp"
+#include "features/control/table_agent.hpp"
 #include "features/limits/limit_ledger.hpp"
 #include "features/limits/limit_store.hpp"
 #include "features/limits/limit_usage.hpp"
@@ -95,8 +96,7 @@ std::vector<LimitStatus> list_limits(db::Database& database, const TableSpec& ta
     return all;
 }
 
-LimitReader::LimitReader(db::Database& database, const TableSpec& table)
-    : database_(database.kind()) {
+LimitReader::LimitReader(db::Database& database, const TableSpec& table) {
     const auto timeouts = database.lock_limits(default_lock_timeout);
     control::SharedState shared(database, table.name(), timeouts);
     const auto access = shared.locate();
@@ -110,6 +110,9 @@ LimitReader::LimitReader(db::Database& database, const TableSpec& table)
     } catch (const Error& error) {
         if (!control::is_unavailable(error)) throw; // as before migration 2
     }
+    if (!own_.entries().empty() || std::ranges::any_of(limits_, &Limit::per_partition_key))
+        key_collation_ =
+            control::read_collation(database, table, control::key_role(table), timeouts);
 }
 
 std::vector<LimitStatus> LimitReader::list() {
@@ -198,7 +201,7 @@ Limit LimitReader::limit_for_all_keys(const std::string& queue) const {
 }
 
 limits::AccountId LimitReader::account_of(const std::string& queue, const std::string& key) const {
-    return {queue, limits::key_usage_row(database_, key)};
+    return {queue, limits::key_usage_row(key_collation_, key)};
 }
 
 } // namespace rowq::detail::admin

@@ -45,7 +45,7 @@ private:
         const std::string& queue, const std::string& key) const;
     void add_own_limits(std::vector<LimitStatus>& all);
 
-    db::Kind database_;
+    sql::Collation key_collation_;
     std::vector<Limit> limits_;
     limits::OwnLimits own_;
     std::optional<limits::LimitLedger> ledger_;

@@ -404,6 +404,34 @@ TEST_P(CustomersWithLeases, a_pause_covers_the_spellings_that_the_key_column_tak
     });
 }
 
+TEST_P(Customers, keys_that_differ_in_case_have_their_own_limits) {
+    in_each_mode([&] {
+        admin().set_limit({.queue = "q", .per_partition_key = true, .rate = Rate{1, 1h}});
+        admin().set_limit({.queue = "q", .rate = Rate{1, 1h, 3}, .partition_key = "ACME"});
+        push("acme", 4);
+        push("Acme", 4);
+        const auto last = push("ACME", 4);
+        add_worker().start();
+        ASSERT_TRUE(eventually_started("ACME", 3) && eventually_started("Acme", 1));
+        ASSERT_TRUE(eventually_started("acme", 1));
+        EXPECT_TRUE(eventually([&] { return explains(last, "rate_limited"); }));
+        EXPECT_TRUE(eventually([&] { return admin().keys().held.size() == 3; }));
+        EXPECT_EQ(starts("acme") + starts("Acme") + starts("ACME"), 5);
+    });
+}
+
+TEST_P(CustomersWithLeases, a_limit_covers_the_spellings_that_the_key_column_takes_for_equal) {
+    use(Mode::fair);
+    if (mysql())
+        session().run(
+            "ALTER TABLE fair MODIFY partition_key varchar(255) COLLATE utf8mb4_general_ci");
+    admin().set_limit({.queue = "q", .rate = Rate{1, 1h}, .partition_key = "Acme"});
+    push("ACME", 2);
+    add_worker().start();
+    ASSERT_TRUE(eventually_started("ACME", 1) && serves_others());
+    EXPECT_EQ(starts("ACME"), mysql() ? 1 : 2);
+}
+
 TEST_P(CustomersWithLeases, one_view_names_the_largest_keys_and_those_that_are_held_up) {
     use(Mode::ordered);
     push("large", 9);

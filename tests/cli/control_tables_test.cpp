@@ -43,7 +43,7 @@ ROWQ_CASES(ControlTables, cases_of(ClaimStrategy::row_lock));
 TEST_P(ControlTables, conflicting_workers_are_refused_until_the_hint_is_followed) {
     const std::string keyed = drain + R"(--lock-key "it's ?1 \\ é-{id}")";
     const auto error = check(keyed, 1, "registered with the row-lock strategy");
-    check("rowq init --claim advisory", 1, "--replace");
+    check("rowq init --claim advisory", 1, "registered settings (--claim row-lock for a command)");
     check("rowq register --claim advisory", 1, "--replace");
     const auto hint = error.find("rowq register");
     ASSERT_NE(hint, std::string::npos);

@@ -24,6 +24,21 @@ TEST_P(FairWork, takes_turns_on_the_table_of_init) {
     EXPECT_EQ(worked.err.find("index"), std::string::npos) << worked.err;
 }
 
+TEST_P(FairWork, advises_an_index_for_its_own_table) {
+    const auto worked =
+        run("rowq init --table t && rowq work --table t --fair --drain --exec true");
+    EXPECT_NE(worked.err.find("\"rowq init --table t --with key-index\""), std::string::npos)
+        << worked.err;
+}
+
+TEST_P(FairWork, names_the_column_for_which_a_key_is_too_long) {
+    const bool is_bounded =
+        GetParam().server == Server::mysql || GetParam().server == Server::mariadb;
+    const auto pushed = run("rowq push x --partition-key " + std::string(256, 'k'));
+    EXPECT_EQ(pushed.status != 0, is_bounded);
+    EXPECT_EQ(pushed.err.find("partition_key") != std::string::npos, is_bounded) << pushed.err;
+}
+
 using FairWorkOptions = FairWork;
 
 ROWQ_CASES(FairWorkOptions, cases_where([](const Case& c) {

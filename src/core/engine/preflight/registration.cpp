@@ -43,20 +43,28 @@ std::string command_for(std::string_view subcommand, std::string_view table) {
     return fmt::format("rowq {} --table {}", subcommand, shell_word(table));
 }
 
+namespace {
+
+std::string shell_options(const Registration& settings) {
+    std::string options = fmt::format("--claim {}", to_string(settings.claim));
+    if (!settings.lock_key.empty()) options += " --lock-key " + shell_word(settings.lock_key);
+    if (settings.order) options.append(" --order ").append(to_string(*settings.order));
+    return options;
+}
+
+} // namespace
+
 std::string replace_command(std::string_view table, const Registration& wanted) {
-    std::string command = command_for("register", table);
-    command.append(" --claim ").append(to_string(wanted.claim));
-    if (!wanted.lock_key.empty()) command += " --lock-key " + shell_word(wanted.lock_key);
-    if (wanted.order) command.append(" --order ").append(to_string(*wanted.order));
-    return command + " --replace";
+    return fmt::format("{} {} --replace", command_for("register", table), shell_options(wanted));
 }
 
 Error conflict_error(
     std::string_view table, const Registration& registered, const Registration& wanted) {
     const auto text = fmt::format(
-        "the table is registered with {}, which conflicts with {}: use the registered settings, "
-        "or stop the table's workers and run \"{}\"",
-        summary(registered), summary(wanted), replace_command(table, wanted));
+        "the table is registered with {}, which conflicts with {}: use the registered settings "
+        "({} for a command); to change them for all jobs, stop the table's workers and run \"{}\"",
+        summary(registered), summary(wanted), shell_options(registered),
+        replace_command(table, wanted));
     return Error(ErrorCode::invalid_config, text).at(table, "");
 }
 

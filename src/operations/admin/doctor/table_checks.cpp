@@ -106,7 +106,8 @@ void check_table(Examination& exam) try {
              Severity::error,
              "the table does not exist, or the database user cannot see it",
              {{"table", t.table.name()}, {"database", exam.database().name()}},
-             "create it with \"rowq init\", or check its name, schema and privileges"});
+             "create it with \"rowq init" + table_option(exam) +
+                 "\", or check its name, schema and privileges"});
         return;
     }
     const auto& errors = exam.subscription().table_errors();

@@ -83,10 +83,11 @@ bool is_schema_mismatch(unsigned number) {
 }
 
 // Returns the message on one line. Removes quoted values from data and constraint errors, because
-// they may contain a payload.
+// they may contain a payload. The message about a long value quotes only its column.
 std::string sanitized_message(const MysqlFailure& failure) {
     std::string text = failure.text;
     std::ranges::replace(text, '\n', ' ');
+    if (failure.number == ER_DATA_TOO_LONG) return text;
     if (!failure.state.starts_with("22") && !failure.state.starts_with("23") &&
         failure.number != ER_TRUNCATED_WRONG_VALUE_FOR_FIELD)
         return text;

@@ -3,6 +3,8 @@
 #include "core/storage/sql/claims/custom_sql.hpp"
 #include "core/storage/sql/table_sql.hpp"
 
+#include <rowq/internal/text.hpp>
+
 #include <algorithm>
 #include <utility>
 
@@ -108,7 +110,9 @@ std::optional<IndexAdvice> key_index_advice(
     const auto [index, skips_finished] = choose_claim_index(dialect, by_key, catalog);
     if (index != nullptr && skips_finished) return {};
     const std::string hint =
-        is_standard_table(catalog) ? " (\"rowq init --with key-index\" builds it)" : "";
+        is_standard_table(catalog)
+            ? " (\"rowq init --table " + shell_word(table.name()) + " --with key-index\" builds it)"
+            : "";
     return IndexAdvice{
         "no index finds the pending jobs of one partition key and those without a key, so claims "
         "slow down as the table grows" +

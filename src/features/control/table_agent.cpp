@@ -17,6 +17,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace rowq::detail::control {
@@ -28,7 +29,8 @@ sql::Collation read_collation(
     if (!table.has(role)) return {};
     const auto probe = sql::dialect_for(database.kind()).select_collation(table, role);
     if (!probe) return {};
-    const auto row = query::run_in(database, limits)(query::bind(*probe, {}));
+    const std::array calls{query::bind(*probe, {})};
+    const auto row = std::move(database.read(calls, limits).front());
     return {as_bool(row.at(0, 0)) == true, as_bool(row.at(0, 1)) == true};
 }
 

@@ -416,6 +416,7 @@ TEST_P(Customers, keys_that_differ_in_case_have_their_own_limits) {
         ASSERT_TRUE(eventually_started("acme", 1));
         EXPECT_TRUE(eventually([&] { return explains(last, "rate_limited"); }));
         EXPECT_TRUE(eventually([&] { return admin().keys().held.size() == 3; }));
+        EXPECT_EQ(finding("progress_unknown"), std::nullopt);
         EXPECT_EQ(starts("acme") + starts("Acme") + starts("ACME"), 5);
     });
 }

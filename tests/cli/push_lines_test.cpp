@@ -41,7 +41,7 @@ TEST_P(PushLines, needs_a_temporary_directory_for_large_input_only) {
 }
 
 // Sanitizers keep freed memory in quarantine.
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+#ifndef ROWQ_SANITIZED
 TEST_P(PushLines, uses_less_memory_than_its_input) {
     // The ids overflow the pipe, so the process is still alive when the first one is read.
     const auto ended = run(

@@ -263,7 +263,7 @@ TEST_P(TypedInput, a_queue_that_can_get_jobs_can_be_paused) {
 }
 
 // Sanitizers keep freed memory in quarantine.
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+#ifndef ROWQ_SANITIZED
 TEST_P(TypedInput, a_list_holds_one_large_payload_at_a_time) {
     succeeds("printf '%01000000d\\n' $(seq 30) | rowq push --lines");
     // The process waits for the reader, so it is alive when the first line has been read.

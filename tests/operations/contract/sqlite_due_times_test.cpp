@@ -9,7 +9,7 @@ namespace rowq::test { namespace {
 class SqliteDueTimes : public QueueTest {
 protected:
     static constexpr std::array misread{
-        "unixepoch() + 86400",
+        "strftime('%s', 'now') + 86400",
         "julianday('now')",
         "'2030-01-31T09:00:00.000Z'",
         "'2030-01-31 09:00:00-05:00'",

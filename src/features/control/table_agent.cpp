@@ -36,7 +36,7 @@ sql::Collation read_collation(
 
 sql::Collation TableAgent::collation_of(const TableSpec& table, Role role) {
     if (!table.has(role)) return {};
-    const std::string column(table.column(role));
+    const std::string& column = table.column(role);
     if (!collations_.contains(column))
         collations_[column] = read_collation(queue_.database, table, role, statement_limits_);
     return collations_[column];

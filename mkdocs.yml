@@ -70,6 +70,7 @@ nav:
           - docs/guides/order.md
           - docs/guides/limits.md
           - docs/guides/fairness.md
+          - docs/guides/tenants.md
       - Workflows:
           - docs/guides/results.md
           - docs/guides/steps.md

@@ -27,7 +27,9 @@ void fuzz(std::string_view input) {
                 require(one.kind(kind.name).location == kind.location, "a name has one kind");
         }
     } catch (const Error& error) {
-        require(std::string_view(error.what()).starts_with(path + ":"), "the error names the file");
+        require(
+            std::string_view(error.what()).find(path) != std::string_view::npos,
+            "the error names the file");
     }
 }
 

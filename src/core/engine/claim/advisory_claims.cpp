@@ -72,10 +72,10 @@ public:
 private:
     [[nodiscard]] ClaimResult claim_on(WatchedSession session, const ClaimRequest& request);
     [[nodiscard]] ClaimResult claim_from(
-        Scan& scan, WatchedSession& session, std::optional<ClaimedRow> found,
+        Scan& scan, WatchedSession& session, std::optional<ClaimedRow>&& found,
         const std::stop_token& stop);
     [[nodiscard]] std::optional<ClaimedRow> lock_first_free(
-        const Scan& scan, db::Connection& connection, std::optional<ClaimedRow> found,
+        const Scan& scan, db::Connection& connection, std::optional<ClaimedRow>&& found,
         const std::stop_token& stop, bool& blocked);
     [[nodiscard]] bool tries_each_key() const noexcept {
         return std::holds_alternative<sql::AdvisoryPlan::TryEachKey>(plan_.method);
@@ -232,7 +232,7 @@ void AdvisoryClaims::count_candidates(
 // Claims the first row whose key is free, widening the scan as needed. `found` is the result of a
 // claim that was already sent together with a settlement, if any.
 std::optional<ClaimedRow> AdvisoryClaims::lock_first_free(
-    const Scan& scan, db::Connection& connection, std::optional<ClaimedRow> found,
+    const Scan& scan, db::Connection& connection, std::optional<ClaimedRow>&& found,
     const std::stop_token& stop, bool& blocked) {
     std::int64_t limit = first_limit();
     bool two_steps = !found && claims_in_two_steps();
@@ -243,8 +243,8 @@ std::optional<ClaimedRow> AdvisoryClaims::lock_first_free(
             append_calls(scan, limit, calls);
             found = read(connection.run(calls).back());
         }
+        if (found->lock && found->has_id) return std::move(found);
         auto row = std::move(*std::exchange(found, std::nullopt));
-        if (row.lock && row.has_id) return row;
         if (!row.lock) count_candidates(scan, row, connection, limit);
         if (row.lock) release_key(connection, *row.lock);
         if (row.lock && !two_steps && plan_.two_steps) {
@@ -309,7 +309,7 @@ ClaimResult AdvisoryClaims::claim_on(WatchedSession session, const ClaimRequest&
 
 // If a job is claimed, moves `session` into it.
 ClaimResult AdvisoryClaims::claim_from(
-    Scan& scan, WatchedSession& session, std::optional<ClaimedRow> found,
+    Scan& scan, WatchedSession& session, std::optional<ClaimedRow>&& found,
     const std::stop_token& stop) {
     ClaimResult claimed;
     std::optional<ClaimedRow> row;

@@ -152,7 +152,7 @@ private:
     [[nodiscard]] db::RunResult settle_again(
         db::Connection& session, const SessionClaim& held, std::span<const db::Call> settling,
         const Settlement& settlement, LockWaitWarning& warning);
-    [[nodiscard]] ClaimResult to_jobs(Rows locked, WatchedSession session);
+    [[nodiscard]] ClaimResult to_jobs(Rows&& locked, WatchedSession session);
 };
 
 // Claims at most one job, because each job in flight needs its own transaction.
@@ -162,7 +162,7 @@ ClaimResult RowLockClaims::claim(const ClaimRequest& request) {
     return to_jobs(std::move(locked), std::move(session));
 }
 
-ClaimResult RowLockClaims::to_jobs(Rows locked, WatchedSession session) {
+ClaimResult RowLockClaims::to_jobs(Rows&& locked, WatchedSession session) {
     ClaimResult claimed;
     claimed.full = !locked.empty();
     if (locked.empty()) return claimed;
@@ -204,8 +204,7 @@ std::optional<ClaimResult> RowLockClaims::settle_and_claim(
     if (failure) return std::nullopt;
     const bool conflict = claimed.error && claimed.error->cause() == ErrorCause::conflict;
     if (claimed.error && !conflict) throw Error(*claimed.error);
-    Rows locked;
-    if (!conflict) locked = read(claimed.results, scan);
+    Rows locked = conflict ? Rows() : read(claimed.results, scan);
     const bool all_fifo_groups = queue_.table.all_fifo_groups();
     if (locked.empty() &&
         (conflict || scan.is_partial() || all_fifo_groups)) { // due rows may remain at the head

@@ -99,7 +99,7 @@ TableSpec::TableSpec(const Description& description)
       max_error_length_(description.max_error_length) {
     for (std::size_t i = 0; i < description.count; ++i) {
         const auto& column = description.columns[i];
-        columns_.push_back(
+        add_column(
             {std::string(column.name.view()), column.role, column.generated, column.format,
              column.is_lease_start, column.may_be_missing, column.is_implicit});
         if (in_row(column.role)) row_columns_.push_back(columns_.back().name);
@@ -119,11 +119,21 @@ TableSpec::TableSpec(const Description& description)
         order_role_ = Role::due_at;
     } else if (!order.empty() && order != column(Role::id)) {
         order_role_ = Role::order_by;
-        columns_.push_back({std::string(order), Role::order_by, true});
+        add_column({std::string(order), Role::order_by, true});
     }
 
     set_lock_key(description.lock_key.view());
     if (description.order) set_ordering(*description.order);
+}
+
+void TableSpec::add_column(TableColumn column) {
+    columns_.push_back(std::move(column));
+    index_roles();
+}
+
+void TableSpec::index_roles() noexcept {
+    roles_.reset();
+    for (const auto& column : columns_) roles_[static_cast<std::size_t>(column.role)] = true;
 }
 
 std::vector<Value> TableSpec::values(Status status) const {
@@ -230,17 +240,18 @@ void TableSpec::use_custom_fetch() {
         if (payload ? column.role == Role::payload : in_row(column.role))
             fetched_.push_back(column);
     }
-    std::erase_if(columns_, [](const auto& column) {
+    remove_columns([](const auto& column) {
         return column.role == Role::payload || column.role == Role::data;
     });
     row_columns_.clear();
 }
 
 void TableSpec::order_by_key(FifoOrder order) {
-    std::erase_if(columns_, [](const auto& column) { return column.role == Role::queue; });
+    remove_columns([](const auto& column) { return column.role == Role::queue; });
     for (auto& column : columns_) {
         if (column.role == Role::partition_key) column.role = Role::queue;
     }
+    index_roles();
     fifo_ = all_fifo_groups_ = ordered_by_key_ = true;
     ordering_ = key_ordering(order);
     fifo_order_ = order;

@@ -7,6 +7,7 @@
 #include <rowq/table_options.hpp>
 #include <rowq/value.hpp>
 
+#include <bitset>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -184,17 +185,16 @@ public:
     // Removes the columns that may be missing and that `catalog` does not find. Adds the unique keys
     // of a standard table, because its description may date from before `rowq init` added them.
     void match_columns(const auto& catalog) {
-        std::erase_if(columns_, [&](const TableColumn& column) {
+        remove_columns([&](const TableColumn& column) {
             return column.may_be_missing && catalog.find(column.name) == nullptr;
         });
         if (!has(Role::kind)) kinds_.clear(); // no job has a kind
         if (catalog.find("unique_slot") == nullptr &&
             !has(Role::unique_slot)) { // an upgrade is halfway through
-            std::erase_if(
-                columns_, [](const auto& column) { return column.role == Role::unique_key; });
+            remove_columns([](const auto& column) { return column.role == Role::unique_key; });
         } else if (!has(Role::unique_slot) && is_standard_table(catalog)) {
-            columns_.push_back({"unique_key", Role::unique_key, true});
-            columns_.push_back({"unique_slot", Role::unique_slot, true});
+            add_column({"unique_key", Role::unique_key, true});
+            add_column({"unique_slot", Role::unique_slot, true});
         }
     }
 
@@ -379,7 +379,9 @@ public:
     [[nodiscard]] const TableColumn* find_named(std::string_view name) const noexcept;
     [[nodiscard]] bool is_header_column(std::string_view name) const noexcept;
     [[nodiscard]] const TableColumn* find(Role role) const noexcept;
-    [[nodiscard]] bool has(Role role) const noexcept { return find(role) != nullptr; }
+    [[nodiscard]] bool has(Role role) const noexcept {
+        return roles_[static_cast<std::size_t>(role)];
+    }
     [[nodiscard]] const std::string& column(Role role) const; // throws if no column has the role
     [[nodiscard]] const std::vector<TableColumn>& columns() const noexcept { return columns_; }
     [[nodiscard]] const std::vector<KeyPart>& lock_key() const noexcept { return lock_key_; }
@@ -390,12 +392,21 @@ public:
     }
 
 private:
+    void add_column(TableColumn column);
+    void remove_columns(const auto& predicate) {
+        std::erase_if(columns_, predicate);
+        index_roles();
+    }
+    void index_roles() noexcept;
+
     std::shared_ptr<const Description> declared_;
     std::string name_;
     std::optional<IdFormat> id_format_;
     bool row_json_ = false;
     std::shared_ptr<const JsonColumns> json_columns_;
     std::vector<TableColumn> columns_;
+    // The roles of columns_, because has() is asked several times for each job.
+    std::bitset<static_cast<std::size_t>(Role::data) + 1> roles_;
     std::vector<std::string> row_columns_;
     std::vector<TableColumn> fetched_;
     std::string condition_;

@@ -122,6 +122,7 @@ std::shared_ptr<Job> Claimer::make_job(std::unique_ptr<claim::ClaimedJob> held) 
 // Saves recall_earlier_attempts() its read, for which all workers would share a few connections, and
 // which a pooler cannot serve while claims hold all of its own. A snapshot could be too old.
 bool Claimer::has_stored_nothing(claim::ClaimedJob& held) const {
+    if (queue_.table.strategy() == ClaimStrategy::lease) return false;
     if (!config_.earlier_run_query || queue_.table.locks_separately()) return false;
     auto* session = dynamic_cast<claim::SessionClaim*>(&held);
     if (session == nullptr || !config_.may_hide_earlier_run(held.content)) return false;

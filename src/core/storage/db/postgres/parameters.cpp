@@ -8,6 +8,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+#include <bit>
 #include <cstdint>
 #include <limits>
 
@@ -30,11 +33,9 @@ bool is_binary_array(Oid type, const Bytes& bytes) noexcept {
 
 // Encodes in network byte order.
 std::string binary_integer(std::int64_t number) {
-    const auto bits = static_cast<std::uint64_t>(number);
-    std::string content;
-    for (unsigned shift = 64; shift > 0; shift -= 8)
-        content += static_cast<char>(bits >> (shift - 8) & 0xFFU);
-    return content;
+    auto bytes = std::bit_cast<std::array<char, sizeof number>>(number);
+    if constexpr (std::endian::native == std::endian::little) std::ranges::reverse(bytes);
+    return {bytes.data(), bytes.size()};
 }
 
 // Encodes as microseconds since 2000. Timestamp::min() and max() become -infinity and infinity.

@@ -181,20 +181,17 @@ void read_result(PGresult* response, Result& result) {
     const int columns = PQnfields(response);
     const int rows = PQntuples(response);
     result.columns = static_cast<std::size_t>(columns);
-    result.values.reserve(static_cast<std::size_t>(rows) * result.columns);
-    for (int row = 0; row < rows; ++row) {
-        for (int column = 0; column < columns; ++column) {
-            if (PQgetisnull(response, row, column) != 0) {
-                result.values.emplace_back();
-                continue;
-            }
+    result.values.resize(static_cast<std::size_t>(rows) * result.columns);
+    for (int column = 0; column < columns; ++column) {
+        const Oid type = PQftype(response, column);
+        const auto read = PQfformat(response, column) == 1 ? read_binary : read_text;
+        auto cell = static_cast<std::size_t>(column);
+        for (int row = 0; row < rows; ++row, cell += result.columns) {
+            if (PQgetisnull(response, row, column) != 0) continue;
             const std::string_view content(
                 PQgetvalue(response, row, column),
                 static_cast<std::size_t>(PQgetlength(response, row, column)));
-            const Oid type = PQftype(response, column);
-            result.values.push_back(
-                PQfformat(response, column) == 1 ? read_binary(type, content)
-                                                 : read_text(type, content));
+            result.values[cell] = read(type, content);
         }
     }
 }

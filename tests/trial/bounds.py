@@ -87,6 +87,8 @@ def rows(record):
         "rowq_tables": 2,
         "rowq_migrations": record["samples"][0]["rows"]["rowq_migrations"] + 1,
         "rowq_pauses": 0,
+        # The version, and for each of four tenants the notice that its jobs were woken, for an hour.
+        "rowq_rules": 1 + 4,
         "rowq_unique_windows": 0,
         "rowq_limits": 3,
         "rowq_schedules": 3,  # a retired schedule keeps its row

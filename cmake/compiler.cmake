@@ -12,12 +12,16 @@ if(PROJECT_IS_TOP_LEVEL)
         # With its heap in transparent huge pages, clang is a quarter faster.
         set(CMAKE_CXX_COMPILER_LAUNCHER
             env GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=268435456)
+        if(ROWQ_CCACHE AND ROWQ_TESTS)
+            # Keep the checkout's path out of the objects, so that all clones and worktrees share one
+            # cache. Unity files contain that path, so only their preprocessed text matches, which rules
+            # out ccache's depend mode. Precompiled headers contain it too, and must stay uncached.
+            list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_BASEDIR=${PROJECT_SOURCE_DIR})
+            add_compile_options(
+                -fdebug-prefix-map=${PROJECT_SOURCE_DIR}=. -fmacro-prefix-map=${PROJECT_SOURCE_DIR}=.)
+        endif()
         if(ROWQ_CCACHE)
-            # ccache needs the sloppiness and the clang option to cache files that use a precompiled
-            # header. Its depend mode saves a run of the preprocessor for each miss.
-            list(APPEND CMAKE_CXX_COMPILER_LAUNCHER
-                CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${ROWQ_CCACHE})
-            add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+            list(APPEND CMAKE_CXX_COMPILER_LAUNCHER ${ROWQ_CCACHE})
         endif()
     endif()
     if(ROWQ_TESTS)   # dozens of programs to link

@@ -58,6 +58,28 @@ private:
 
 ROWQ_CASES(Operating, cross_section());
 
+TEST_P(Operating, workers_delete_a_keys_pause_an_hour_after_its_end) {
+    const auto keyed = mortal_jobs({.partition_key = true});
+    const Admin of_keys(console(), keyed);
+    for (const char* key : {"old", "recent", "paused"}) of_keys.pause("q", {.partition_key = key});
+    for (const char* key : {"old", "recent"}) of_keys.resume("q", key);
+    session().run(
+        "UPDATE rowq_rules SET until_ms = until_ms - 3660000 WHERE partition_key = 'old'");
+    const auto rows = [&](const std::string& key) {
+        return session().number(
+            "SELECT count(*) FROM rowq_rules WHERE partition_key = '" + key + "'");
+    };
+    ASSERT_GT(rows("old"), 0);
+
+    auto worker = broker();
+    worker.subscribe(keyed, "q", [](const std::string&) {});
+    worker.start();
+    EXPECT_TRUE(eventually([&] { return rows("old") == 0; }));
+    EXPECT_GT(rows("recent"), 0);
+    EXPECT_EQ(of_keys.pauses().size(), 1U);
+    EXPECT_EQ(session().number("SELECT count(*) FROM rowq_rules WHERE subject = 'version'"), 1);
+}
+
 TEST_P(Operating, a_pause_releases_prefetched_jobs_and_outlives_the_worker) {
     insert_range(session(), 1, 300);
     std::atomic<int> runs = 0;

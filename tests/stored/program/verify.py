@@ -21,6 +21,7 @@ from support import (
 )
 
 from rowq.django import result_id
+from rowq.django._compat import SUCCESSFUL
 
 FORMAT = int(sys.argv[1])
 ids = dict(sql("SELECT name, id FROM names"))
@@ -199,7 +200,7 @@ def check_python_results():
         expect(tasks.order.job(ids[name]).result(90), receipt)
     for name, value in DJANGO_RESULTS.items():
         result = django.welcome.get_backend().get_result(result_id(ids[name]))
-        expect([result.status, result.return_value], ["SUCCESSFUL", value])
+        expect([result.status, result.return_value], [SUCCESSFUL, value])
 
 
 def finish_dead_letters():

@@ -72,7 +72,7 @@ TEST_P(OutagesWithLeases, are_logged_once_for_all_queues) {
     EXPECT_LE(log->logged_errors, 2) << "a lost connection, and the refusal of a new one";
     EXPECT_GE(log->logged_errors, 1);
     elsewhere->session().run(allow_connections + "true");
-    EXPECT_TRUE(eventually([&] { return log->recoveries == 1; }));
+    EXPECT_TRUE(eventually([&] { return log->recoveries == 1; })) << log->recoveries.load();
 }
 
 TEST_P(Outages, all_jobs_finish_despite_repeated_disconnects) {

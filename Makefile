@@ -75,7 +75,7 @@ release-check:  ## test-all, then short random runs, the packages and the releas
 	@tools/setup check
 	@tools/stages release
 
-bench:  ## write bench/RESULTS.md in about 100 minutes; ONLY=fleet runs one section, and BASE=COMMIT compares
+bench:  ## write bench/RESULTS.md in about two hours; ONLY=fleet runs one section, and BASE=COMMIT compares
 	@tools/setup bench
 	@bench/run $(if $(ONLY),--only "$$ONLY") $(if $(BASE),--base "$(BASE)")
 

@@ -171,9 +171,11 @@ TEST_P(FleetOfSixteen, sends_no_more_for_ten_queues_with_their_own_workers) {
 }
 
 // A pool asks before it claims, and a queue whose share was too small claims again. That takes about 1.3 per job.
+// Slower replies raise it to about 2, and behind a transaction pooler the server plans each statement anew.
 TEST_P(FleetOfSixteen, sends_twice_as_many_for_a_pool_of_ten_queues) {
     start(10, true);
-    expect_round_trips_per_job(1.4, [&] { push_200_a_second(10); });
+    const bool is_prepared = relay->url().find("pool_mode=transaction") == std::string::npos;
+    expect_round_trips_per_job(is_prepared ? 1.4 : 2.5, [&] { push_200_a_second(10); });
 }
 
 TEST_P(FleetCostOnPostgres, of_a_backlog_is_low_behind_a_pooler) {

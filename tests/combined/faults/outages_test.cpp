@@ -51,8 +51,9 @@ public:
         if (event.type == BrokerEvent::Type::error) ++errors;
         if (log_level_of(event) == LogLevel::error) ++logged_errors;
         if (event.type == BrokerEvent::Type::reconnected) ++recoveries;
+        if (event.type == BrokerEvent::Type::idle) ++idle_queues;
     }
-    std::atomic<int> errors = 0, logged_errors = 0, recoveries = 0;
+    std::atomic<int> errors = 0, logged_errors = 0, recoveries = 0, idle_queues = 0;
 };
 
 TEST_P(OutagesWithLeases, are_logged_once_for_all_queues) {
@@ -61,6 +62,8 @@ TEST_P(OutagesWithLeases, are_logged_once_for_all_queues) {
     for (int queue = 0; queue < 10; ++queue)
         broker.subscribe(jobs(), std::to_string(queue), [](const std::string&) {});
     broker.start();
+    // The errors of the first claims could otherwise pass for those of the polls.
+    ASSERT_TRUE(eventually([&] { return log->idle_queues >= 10; }));
     const auto elsewhere = make_database(Server::postgres);
     const auto allow_connections =
         "ALTER DATABASE " + session().one("SELECT current_database()") + " ALLOW_CONNECTIONS ";
